@@ -167,12 +167,89 @@ public sealed class CancellationTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_loop_that_catches_everything_stops_charging_and_its_result_names_what_was_skipped()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            for (var month = 0; month < 5; month++) await BillAsync(flow);
+            return "billed";
+        });
+        Advance(60);
+
+        await Run.CancelAsync();
+
+        await AssertStopsAsync(WorkflowStatus.Canceled, "The cancellation has skipped the step 'charge' (4 times).");
+        Assert.Equal(["charge"], Effects);
+        WorkflowReplay.Verify(await Run.GetHistoryAsync(), new Scripted(Code));
+    }
+
+    [Fact]
+    public async Task An_endless_loop_that_catches_everything_pauses_instead_of_keeping_its_thread()
+    {
+        Options.MaxBlockingTime = TimeSpan.FromMinutes(1);
+        await StartAsync(async (flow, _) =>
+        {
+            while (true) await BillAsync(flow);
+        });
+        Advance(60);
+
+        await Run.CancelAsync();
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "keeps beginning the step 'charge' after its cancellation");
+        Assert.Equal(["charge"], Effects);
+    }
+
+    [Fact]
+    public async Task A_compensation_without_a_token_is_named_in_the_result()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            await Task.WhenAny(flow.Delay(Day));
+            await Task.WhenAll(Note(flow, "refund"), flow.Call("release", grains => grains.Ledger("a").Add("released")));
+            return "undone";
+        });
+
+        await Run.CancelAsync();
+
+        await AssertStopsAsync(WorkflowStatus.Canceled, "has skipped the step 'refund', the call 'release'.");
+    }
+
+    [Fact]
+    public async Task Code_that_passes_the_token_of_its_instance_can_return_a_partial_result()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            await Task.WhenAny(flow.Delay(Day));
+            var mail = flow.Step("mail", _ => NoteAsync("mail"), cancellation: flow.CancellationToken);
+            return mail.IsCanceled ? "partial" : await mail;
+        });
+
+        await Run.CancelAsync();
+
+        Assert.Equal("partial", await Run.GetResultAsync());
+        Assert.Equal("The cancellation has skipped the step 'mail'.", (await Run.GetInfoAsync()).Reason);
+    }
+
+    [Fact]
     public async Task A_parent_catches_the_failure_of_its_child()
     {
         ChildCode = (_, input) => throw new FormatException(input);
         await StartAsync((flow, _) => flow.Child<ScriptedChild>().RunAsync("Bad address."));
 
         Assert.True((await AssertStopsAsync(WorkflowStatus.Failed, "The child 'child' failed: Bad address.")).Error?.Is<FormatException>());
+    }
+
+    async Task BillAsync(WorkflowContext flow)
+    {
+        try
+        {
+            await Note(flow, "charge");
+            await flow.Delay(30 * Day);
+        }
+        catch (Exception e)
+        {
+            flow.SetStatus(e.GetType().Name);
+        }
     }
 
     async Task<string> CompensateAsync(WorkflowContext flow, Task work, string compensation)
@@ -184,12 +261,12 @@ public sealed class CancellationTests : WorkflowTest
         }
         catch (OperationCanceledException) when (flow.CancellationToken.IsCancellationRequested)
         {
-            await flow.Delay(TimeSpan.FromSeconds(3));
-            await Note(flow, compensation);
+            await flow.Delay(TimeSpan.FromSeconds(3), CancellationToken.None);
+            await flow.Step(compensation, _ => NoteAsync(compensation), cancellation: CancellationToken.None);
             throw;
         }
     }
 
-    [Workflow("mailing", StaysCanceled = true)]
+    [Workflow("mailing")]
     sealed class Mailing(Script script) : Scripted(script);
 }

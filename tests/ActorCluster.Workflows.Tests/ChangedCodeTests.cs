@@ -101,6 +101,32 @@ public sealed class ChangedCodeTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_long_loop_can_take_a_patch_from_its_next_iteration_on()
+    {
+        Options.ReplaysAfterEveryOperation = false;
+        await StartAsync(CodeWith(hasPatch: false));
+        Advance(60);
+        Deploy(CodeWith(hasPatch: true));
+
+        await Run.GetResultAsync();
+
+        Assert.Equal([.. Enumerable.Repeat("old", 150), .. Enumerable.Repeat("new", 150)], Effects);
+
+        Script CodeWith(bool hasPatch) => async (flow, _) =>
+        {
+            var isNew = false;
+            for (var index = 0; index < 300; index++)
+            {
+                if (index == 150) await flow.Delay(Day);
+                isNew = hasPatch && (isNew || flow.Patched($"change-{index}"));
+                await Note(flow, isNew ? "new" : "old");
+            }
+
+            return "";
+        };
+    }
+
+    [Fact]
     public async Task A_patch_adds_no_step_before_one_that_has_started()
     {
         await StartAsync((flow, _) => flow.Step("charge", ChargeAsync));

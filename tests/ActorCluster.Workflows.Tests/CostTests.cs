@@ -1,11 +1,11 @@
-using Mail = ActorCluster.Workflows.Tests.KeptChangeTests.Mail;
+using ActorCluster.Workflows.Tests.Changes;
 
 namespace ActorCluster.Workflows.Tests;
 
 /// <summary>Compares the bytes that steps allocate with those of steps that capture nothing. A test node runs on the test's thread.</summary>
 public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : WorkflowTest
 {
-    public enum Use { Nothing, Subject, Whole, Saves, Grows, Parallel }
+    public enum Use { Nothing, Subject, Grows, Parallel }
 
     public static IEnumerable<object[]> Cases =>
         from use in Enum.GetValues<Use>().Skip(1) from size in (int[])[200, 2_000] select new object[] { use, size };
@@ -13,7 +13,7 @@ public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : Wor
     [Theory]
     [MemberData(nameof(Cases))]
     [Trait(Suite.Name, Suite.Full)]
-    public async Task A_step_does_not_pay_for_data_that_it_leaves_alone(Use use, int size)
+    public async Task A_step_does_not_pay_for_data_of_which_it_reads_only_a_scalar(Use use, int size)
     {
         Options.ReplaysAfterEveryOperation = false;
         await MeasureAsync(use, size: 20);
@@ -22,12 +22,13 @@ public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : Wor
         var bytes = await MeasureAsync(use, size);
 
         output.WriteLine($"{use}, {size} steps: {bytes} bytes each, and {baseline} without captures");
-        Assert.InRange(bytes, 1_000, (use == Use.Saves ? 1.7 : 1.3) * baseline);
+        Assert.InRange(bytes, 1_000, 1.3 * baseline);
     }
 
     [Fact]
     [Trait(Suite.Name, Suite.Full)]
-    public Task Twenty_thousand_steps_have_the_same_budget() => A_step_does_not_pay_for_data_that_it_leaves_alone(Use.Subject, 20_000);
+    public Task Twenty_thousand_steps_have_the_same_budget() =>
+        A_step_does_not_pay_for_data_of_which_it_reads_only_a_scalar(Use.Subject, 20_000);
 
     static async Task<string> SendAllAsync(WorkflowContext flow, Use use, int size)
     {
@@ -39,8 +40,7 @@ public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : Wor
         async Task SendAsync(Mail mail)
         {
             if (use == Use.Nothing) await flow.Step("send", _ => Task.FromResult(4));
-            else if (use == Use.Subject) await flow.Step("send", _ => Task.FromResult(mailing.Subject.Length + mail.Row));
-            else await flow.Step("send", _ => mailing.SendAsync(mail, saves: use == Use.Saves));
+            else await flow.Step("send", _ => Task.FromResult(mailing.Subject.Length + mail.Row));
             if (use is Use.Grows or Use.Parallel) mailing.Sent.Add(mail);
         }
     }
@@ -55,8 +55,5 @@ public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : Wor
         return (GC.GetAllocatedBytesForCurrentThread() - before) / size;
     }
 
-    sealed record Mailing(string Subject, List<Mail> Mails, Dictionary<string, Mail> ByAddress, byte[] Attachment, List<Mail> Sent)
-    {
-        public Task<int> SendAsync(Mail mail, bool saves) => Task.FromResult(saves ? mail.Row += Mails.Count : 4);
-    }
+    sealed record Mailing(string Subject, List<Mail> Mails, Dictionary<string, Mail> ByAddress, byte[] Attachment, List<Mail> Sent);
 }

@@ -27,7 +27,7 @@ public sealed class HostingTests
             _log.Enqueue("returned");
             return Task.FromResult("");
         }));
-        Assert.Contains(_log, line => line.Contains("Connection, which is scoped", StringComparison.Ordinal));
+        Assert.Contains(_log, line => line.Contains("Connection, which is not a singleton", StringComparison.Ordinal));
         _log.Clear();
         await RunOf(host).StartAsync("");
         var token = await began.Task.WaitAsync(WaitTimeout);
@@ -63,28 +63,6 @@ public sealed class HostingTests
         await host.StopAsync(Soon);
 
         bool Warns(string text) => node.Warnings.Any(warning => warning.Contains(text, StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task Another_reference_to_a_replaced_object_lacks_an_unrecorded_change_and_causes_a_warning()
-    {
-        using var host = await StartAsync(async (flow, _) =>
-        {
-            Queue<int> lines = [];
-            var alias = lines;
-            lines = await flow.Step("add", _ =>
-            {
-                lines.Enqueue(1);
-                return Task.FromResult(lines);
-            });
-            return await flow.Step("count", _ => Task.FromResult($"{lines.Count} {alias.Count}"));
-        });
-
-        await RunOf(host).StartAsync("");
-
-        Assert.Equal("1 0", await RunOf(host).GetResultAsync(Soon));
-        Assert.Single(_log, line => line.Contains("another reference to the earlier object of 'lines'", StringComparison.Ordinal));
-        await host.StopAsync(Soon);
     }
 
     [Fact]

@@ -1,6 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-
 namespace ActorCluster.Workflows.Tests;
 
 /// <summary>Enumerates in another order after a restart, as a hash table does in another process.</summary>
@@ -40,9 +37,9 @@ public sealed class ItemTests : WorkflowTest
     }
 
     [Theory]
-    [InlineData(new[] { 3, 1, 2, 4, 5, 6 })]
-    [InlineData(new[] { 4, 5, 6, 1, 2, 3 })]
-    public async Task Another_order_is_also_found_after_a_deployment(int[] order)
+    [InlineData(new[] { 3, 1, 2, 4, 5, 6 }, "in another order")]
+    [InlineData(new[] { 4, 5, 6, 1, 2, 3 }, "cannot verify")]
+    public async Task Another_order_is_also_found_after_a_deployment(int[] order, string reason)
     {
         await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))));
         Advance(60);
@@ -50,15 +47,15 @@ public sealed class ItemTests : WorkflowTest
         _order = [.. order];
         Deploy((flow, _) => PayAllAsync(flow, name => flow.Step("pay", async _ => await NoteAsync(name))));
 
-        await AssertStopsAsync(WorkflowStatus.Paused, "in another order");
+        await AssertStopsAsync(WorkflowStatus.Paused, reason);
         Assert.Equal(["p1", "p2", "p3"], Effects);
     }
 
     [Theory]
-    [InlineData(new[] { 3, 1, 2, 4, 5, 6 }, true)]
-    [InlineData(new[] { 4, 5, 6, 1, 2, 3 }, true)]
-    [InlineData(new[] { 1, 2, 3, 4, 5, 6 }, false)]
-    public async Task The_order_is_checked_if_the_deployment_also_captures_more(int[] order, bool pauses)
+    [InlineData(new[] { 3, 1, 2, 4, 5, 6 }, "in another order")]
+    [InlineData(new[] { 4, 5, 6, 1, 2, 3 }, "cannot verify")]
+    [InlineData(new[] { 1, 2, 3, 4, 5, 6 }, null)]
+    public async Task The_order_is_checked_if_the_deployment_also_captures_more(int[] order, string? reason)
     {
         await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))), input: "p1 p2 p3 p4 p5 p6");
         Advance(60);
@@ -66,19 +63,20 @@ public sealed class ItemTests : WorkflowTest
         _order = [.. order];
         Deploy((flow, people) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(people.Length > 0 ? name : ""))));
 
-        if (pauses) await AssertStopsAsync(WorkflowStatus.Paused, "in another order");
+        if (reason is not null) await AssertStopsAsync(WorkflowStatus.Paused, reason);
         else await Run.GetResultAsync();
-        Assert.Equal(Enumerable.Range(1, pauses ? 3 : 6).Select(number => $"p{number}"), Effects);
+        Assert.Equal(Enumerable.Range(1, reason is null ? 6 : 3).Select(number => $"p{number}"), Effects);
     }
 
     [Fact]
-    public async Task A_deployment_can_change_the_values_that_steps_use()
+    public async Task A_deployment_that_changes_the_items_needs_one_confirmation()
     {
         await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))));
         Advance(60);
 
         Deploy((flow, _) => PayAllAsync(flow, name => Pay(flow, name.ToUpperInvariant())));
 
+        await ConfirmOrderAsync();
         await Run.GetResultAsync();
         Assert.Equal(["p1", "p2", "p3", "P4", "P5", "P6"], Effects);
 
@@ -86,26 +84,26 @@ public sealed class ItemTests : WorkflowTest
     }
 
     [Theory]
-    [InlineData("p1 p2 p3 p4 p5 p6", 0)]
-    [InlineData("The history shows no name.", 1)]
-    public async Task An_order_that_cannot_be_checked_after_a_deployment_is_logged(string input, int warnings)
+    [InlineData("p1 p2 p3 p4 p5 p6")]
+    [InlineData("The history shows no name.")]
+    public async Task A_deployment_can_add_a_value_that_all_steps_of_a_loop_share(string input)
     {
-        using var log = new LogLines();
-        Services = new ServiceCollection().AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
         await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))), input);
         Advance(60);
 
         Deploy((flow, people) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(people.Length > 0 ? name : ""))));
 
         await Run.GetResultAsync();
-        Assert.Equal(warnings, log.Count(line => line.Contains("cannot verify the order of the operations 'pay'", StringComparison.Ordinal)));
+        Assert.Equal(["p1", "p2", "p3", "p4", "p5", "p6"], Effects);
     }
 
-    [Fact]
-    public async Task A_single_recorded_operation_with_other_values_is_logged_too()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_single_recorded_operation_with_other_values_pauses_or_is_logged(bool isStrict)
     {
         using var log = new LogLines();
-        Services = new ServiceCollection().AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
+        Services = NodeServices.Create(isStrict, log);
         _order = [1];
         await StartAsync((flow, _) => PayDailyAsync(flow, cents => flow.Step("pay", _ => NoteAsync($"{cents}"))));
         Advance(60);
@@ -113,8 +111,9 @@ public sealed class ItemTests : WorkflowTest
         _order = [2, 1];
         Deploy((flow, unit) => PayDailyAsync(flow, cents => flow.Step("pay", _ => NoteAsync($"{cents}{unit}"))));
 
+        if (isStrict) await ConfirmOrderAsync();
         await Run.GetResultAsync();
-        Assert.Single(log, line => line.Contains("cannot verify the order", StringComparison.Ordinal));
+        Assert.Single(log, line => line.Contains("cannot verify", StringComparison.Ordinal));
 
         async Task<string> PayDailyAsync(WorkflowContext flow, Func<int, Task> pay)
         {
@@ -131,6 +130,7 @@ public sealed class ItemTests : WorkflowTest
 
         Deploy((flow, _) => PayAllAsync(flow, name => PayLater(flow, name, name[1] - '0')));
 
+        await ConfirmOrderAsync();
         await Run.GetResultAsync();
         Assert.Equal(["0", "1", "2", "4", "5", "6"], Effects);
 
@@ -154,6 +154,12 @@ public sealed class ItemTests : WorkflowTest
         _order.Reverse();
 
         Assert.Equal("21", await Run.GetResultAsync());
+    }
+
+    async Task ConfirmOrderAsync()
+    {
+        await AssertStopsAsync(WorkflowStatus.Paused, "cannot verify");
+        await Run.ResumeAsync();
     }
 
     async Task<string> PayAllAsync(WorkflowContext flow, Func<string, Task> pay)

@@ -1,7 +1,8 @@
 using ActorCluster.Simulation.Grains;
 using FluentValidation;
 using Markdig;
-using Microsoft.Extensions.AI;
+using Microsoft.SemanticKernel;
+using Microsoft.SemanticKernel.ChatCompletion;
 using NodaTime;
 using NodaTime.Text;
 using NodaTime.TimeZones;
@@ -9,7 +10,7 @@ using Polly;
 
 namespace ActorCluster.Workflows.Tests;
 
-/// <summary>Steps use a library's object that the workflow has created in a field. Most of them have private pools or caches.</summary>
+/// <summary>Steps use a library's object that the workflow keeps in a [NonSerialized] field. Most of them have private pools or caches.</summary>
 public sealed class LibraryTests : WorkflowTest
 {
     [Fact]
@@ -38,43 +39,46 @@ public sealed class LibraryTests : WorkflowTest
     public Task A_payment_client() => UseTwiceAsync(() => new Stripe.StripeClient("unused"), client => client.V1.PaymentIntents is not null, "True");
 
     [Fact]
-    public Task A_conversation() => UseTwiceAsync(() => new List<ChatMessage>(), messages =>
-    {
-        messages.Add(new(ChatRole.User, "a"));
-        messages[0].Contents.Add(new TextContent("b"));
-        return string.Join(' ', messages);
-    }, "abb a");
-
-    [Fact]
     public async Task A_step_can_return_a_payment_intent()
     {
         var result = await ResultOfAsync(async (flow, _) =>
         {
             var intent = await flow.Step("charge", _ => Task.FromResult(new Stripe.PaymentIntent { Id = "pi_1", Amount = 5 }));
             await flow.Delay(Day);
-            return await flow.Step("mail", _ => NoteAsync($"{intent.Id} {intent.Amount}"));
+            return await flow.Step("mail", _ => NoteAsync(Describe(intent)));
         });
 
         Assert.Equal("pi_1 5", result);
+
+        static string Describe(Stripe.PaymentIntent intent) => $"{intent.Id} {intent.Amount}";
+    }
+
+    [Fact]
+    public async Task A_step_can_capture_a_part_of_an_earlier_result()
+    {
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var message = await flow.Step("model", _ => Task.FromResult(
+                new ChatMessageContent(AuthorRole.Assistant, [new FunctionCallContent("weather", "trips", "1", new() { ["city"] = "Oslo" })])));
+            var call = FunctionCallContent.GetFunctionCalls(message).Single();
+            return await flow.Step("tool", _ => NoteAsync($"{call.Arguments!["city"]}"));
+        });
+
+        Assert.Equal("Oslo", result);
     }
 
     static async Task UseTwiceAsync<T>(Func<T> create, Func<T, object> use, string expected)
     {
-        foreach (var isStrict in (bool[])[false, true])
-        {
-            using var warnings = new LogLines();
-            var services = NodeServices.Create(isStrict, warnings);
-            using var test = GrainTest.OfKinds((kinds, _) => kinds.AddWorkflows(new(), services, () => new Using<T>(create, use)));
-            var run = test.Workflow<Using<T>>("a");
-            await run.StartAsync(0);
-            Assert.Equal(expected, await run.GetResultAsync());
-            Assert.Empty(warnings);
-        }
+        using var test = GrainTest.OfKinds((kinds, _) => kinds.AddWorkflows(() => new Using<T>(create, use)));
+        var run = test.Workflow<Using<T>>("a");
+        await run.StartAsync(0);
+        Assert.Equal(expected, await run.GetResultAsync());
     }
 
     [Workflow("using")]
     sealed class Using<T>(Func<T> create, Func<T, object> use) : Workflow<int, string>
     {
+        [NonSerialized]
         readonly T _own = create();
 
         public override async Task<string> RunAsync(WorkflowContext flow, int input)

@@ -81,8 +81,9 @@ public sealed class LimitTests : WorkflowTest
     [InlineData(WorkflowOperationKind.Step)]
     [InlineData(WorkflowOperationKind.Call)]
     [InlineData(WorkflowOperationKind.Child)]
-    public async Task A_workflow_can_catch_the_failure_of_a_result_beyond_the_limit(WorkflowOperationKind kind)
+    public async Task Without_the_strict_setting_a_workflow_can_catch_the_failure_of_a_result_beyond_the_limit(WorkflowOperationKind kind)
     {
+        Services = NodeServices.Create(isStrict: false);
         ChildCode = (_, _) => LoadAsync();
         await StartAsync(async (flow, _) =>
         {

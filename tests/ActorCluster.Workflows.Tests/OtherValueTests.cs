@@ -39,8 +39,9 @@ public sealed class OtherValueTests : WorkflowTest
     }
 
     [Fact]
-    public async Task A_setting_can_change_back_and_forth_during_a_loop()
+    public async Task Without_the_strict_setting_a_setting_can_change_back_and_forth_during_a_loop()
     {
+        Services = NodeServices.Create(isStrict: false);
         await StartAsync(async (flow, _) =>
         {
             var from = _setting;
@@ -122,8 +123,9 @@ public sealed class OtherValueTests : WorkflowTest
     }
 
     [Fact]
-    public async Task An_item_with_which_an_interrupted_step_has_run_does_not_get_a_second_step()
+    public async Task Without_the_strict_setting_an_item_with_which_an_interrupted_step_has_run_does_not_get_a_second_step()
     {
+        Services = NodeServices.Create(isStrict: false);
         await StartAsync(async (flow, _) =>
         {
             foreach (var person in _setting == "old" ? (string[])["ann", "bob"] : ["bob", "ann"])

@@ -6,72 +6,30 @@ public sealed class SharedObjectTests : WorkflowTest
     Action? _threadOfStep;
 
     [Fact]
-    public async Task A_late_approval_ships_the_order_with_the_number_that_a_step_has_set()
+    public async Task A_step_must_not_change_an_object_even_if_its_result_replaces_it()
     {
         await StartAsync(async (flow, _) =>
-        {
-            var order = new Order();
-            await flow.Step("save", _ => SaveAsync(order));
-            await flow.WaitForSignal<Approved>();
-            return await flow.Step("ship", _ => NoteAsync($"{order.Number}"));
-        });
-        Advance(60);
-
-        await Run.SignalAsync(new Approved("ann"));
-
-        Assert.Equal("4711", await Run.GetResultAsync());
-    }
-
-    [Theory]
-    [InlineData("queue")]
-    [InlineData("linked")]
-    public async Task A_step_that_only_reorders_a_collection_is_found(string kind)
-    {
-        await StartAsync(async (flow, _) =>
-        {
-            var (queue, linked) = (new Queue<int>([1, 2]), new LinkedList<int>([1, 2]));
-            await flow.Step("rotate", _ =>
-            {
-                if (kind == "queue") queue.Enqueue(queue.Dequeue());
-                if (kind == "linked") (linked.First!.Value, linked.Last!.Value) = (2, 1);
-                return Task.CompletedTask;
-            });
-            return $"{queue.Peek()} {linked.First?.Value}";
-        });
-
-        await AssertStopsAsync(WorkflowStatus.Paused, $"has changed '{kind}'");
-    }
-
-    [Fact]
-    public async Task A_step_can_change_an_object_that_its_result_replaces()
-    {
-        var result = await ResultOfAsync(async (flow, _) =>
         {
             var order = new Order();
             order = await flow.Step("save", _ => SaveAsync(order));
-            await flow.Delay(Day);
-            return await flow.Step("ship", _ => NoteAsync($"{order.Number}"));
+            return $"{order.Number}";
         });
 
-        Assert.Equal("4711", result);
+        await AssertStopsAsync(WorkflowStatus.Paused, "has changed 'order'");
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_step_can_also_capture_the_owner_of_an_object_that_its_result_replaces(bool replays)
+    [Fact]
+    public async Task A_call_that_changes_an_object_pauses_without_an_effect()
     {
-        Options.ReplaysAfterEveryOperation = replays;
-
-        var result = await ResultOfAsync(async (flow, _) =>
+        await StartAsync(async (flow, _) =>
         {
-            List<Order> orders = [new()];
-            var order = orders[0];
-            order = await flow.Step("save", _ => orders.Count > 0 ? SaveAsync(order) : throw new ArgumentException("There is no order."));
-            return await flow.Step("ship", _ => NoteAsync($"{order.Number} of {orders.Count}"));
+            var order = new Order();
+            await flow.Call("book", async grains => order.Number = await grains.Ledger("a").Add("line"));
+            return $"{order.Number}";
         });
 
-        Assert.Equal("4711 of 1", result);
+        await AssertStopsAsync(WorkflowStatus.Paused, "The call 'book' has changed 'order'");
+        Assert.Empty(await Test.Ledger("a").Lines());
     }
 
     [Fact]
@@ -114,21 +72,6 @@ public sealed class SharedObjectTests : WorkflowTest
     }
 
     [Fact]
-    public async Task Without_a_replay_the_code_sees_what_a_step_has_changed()
-    {
-        Options.ReplaysAfterEveryOperation = false;
-
-        var result = await ResultOfAsync(async (flow, _) =>
-        {
-            var order = new Order();
-            await flow.Step("save", _ => SaveAsync(order));
-            return $"{order.Number}";
-        });
-
-        Assert.Equal("4711", result);
-    }
-
-    [Fact]
     public async Task A_change_that_workflow_code_makes_while_a_step_runs_is_not_the_step_s()
     {
         Options.ReplaysAfterEveryOperation = false;
@@ -149,7 +92,7 @@ public sealed class SharedObjectTests : WorkflowTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_change_that_a_step_makes_while_workflow_code_runs_is_kept(bool codeChangesIt)
+    public async Task A_change_that_a_step_makes_while_workflow_code_runs_pauses(bool codeChangesIt)
     {
         Options.ReplaysAfterEveryOperation = false;
         await StartAsync(async (flow, _) =>
@@ -168,7 +111,7 @@ public sealed class SharedObjectTests : WorkflowTest
             return $"{order.Number}";
         });
 
-        Assert.Equal("4711", await Run.GetResultAsync());
+        await AssertStopsAsync(WorkflowStatus.Paused, "has changed 'order'");
     }
 
     [Fact]

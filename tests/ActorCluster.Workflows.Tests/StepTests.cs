@@ -167,14 +167,23 @@ public sealed class StepTests : WorkflowTest
     }
 
     [Fact]
-    public async Task A_step_that_the_code_does_not_await_before_it_returns_is_shown_in_the_history()
+    public async Task A_step_that_the_code_does_not_await_before_it_returns_pauses()
     {
-        await ResultOfAsync((flow, input) =>
+        await StartAsync((flow, input) =>
         {
             _ = Note(flow, "mail");
             return Task.FromResult(input);
         });
 
+        await AssertStopsAsync(WorkflowStatus.Paused, "ends without awaiting the step 'mail'");
+    }
+
+    [Fact]
+    public async Task A_step_that_has_not_started_when_the_code_throws_is_shown_in_the_history()
+    {
+        await StartAsync((flow, input) => Task.FromException<string>(new FormatException($"{Note(flow, "mail").IsCompleted}")));
+
+        await AssertStopsAsync(WorkflowStatus.Failed);
         var trace = Assert.Single((await Run.GetHistoryAsync()).Entries, entry => entry.Name == "mail");
         Assert.Contains("has not started", trace.Error?.Message, StringComparison.Ordinal);
     }

@@ -53,5 +53,13 @@ public sealed class UnstorableResultTests : WorkflowTest
         Assert.Empty(await Test.Ledger("a").Lines());
     }
 
+    [Fact]
+    public async Task A_result_that_is_too_large_pauses()
+    {
+        await StartAsync((flow, _) => flow.Step("load", _ => Task.FromResult(new string('x', 2_000_000))));
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "step 'load' has returned a result that cannot be stored");
+    }
+
     public sealed record Payment(string Id, object? Response);
 }

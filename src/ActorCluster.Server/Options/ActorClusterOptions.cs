@@ -358,9 +358,9 @@ public sealed class ActorClusterOptions
     public bool BackupTokens { get; set; }
 
     /// <summary>
-    /// Gets or sets whether a workflow pauses if a replay could lose or duplicate an effect of a step. By default, the node logs a warning.
+    /// Gets or sets whether a workflow pauses if a replay gives its steps other values, or if a result is too large. The default is true.
     /// </summary>
-    public bool StrictWorkflows { get; set; }
+    public bool StrictWorkflows { get; set; } = true;
 
     /// <summary>
     /// Gets or sets how long two partitions that resulted from a split must be nearly idle before they are merged. Zero disables automatic merging.

@@ -251,7 +251,7 @@ public static class ActorClusterSettings
             o => o.BackupRetention, (o, v) => o.BackupRetention = v),
         Flag("BackupTokens", "--backup-tokens", Defaults.BackupTokens, "include the hashes of tokens in the backup", (o, v) => o.BackupTokens = v),
         Flag("StrictWorkflows", "--strict-workflows", Defaults.StrictWorkflows,
-            "pause a workflow if a replay could lose or duplicate an effect of a step", (o, v) => o.StrictWorkflows = v),
+            "pause a workflow if a replay gives its steps other values, or if a result is too large", (o, v) => o.StrictWorkflows = v),
         Integer(
             "SnapshotMegabytesPerSecond", "--snapshot-megabytes-per-second", Between(0, 100_000),
             "rate limit on the snapshots that this node sends, in MiB per second; 0: no limit",

@@ -125,8 +125,8 @@ sealed class BackupWalk(BackupPoint point, HostedKinds hosted, RehearsalOptions 
                 ct.ThrowIfCancellationRequested();
                 _report.Workflows++;
                 var state = grain.State;
-                if (await replayed.ReplayAsync(state.Identity, state.State, name => ItemsAsync(grain, name, ct)).ConfigureAwait(false) is { } cause)
-                    _report.Add(RehearsalOutcome.Pauses, state.Kind, state.Identity, cause);
+                if (await replayed.ReplayAsync(state.Identity, state.State, name => ItemsAsync(grain, name, ct)).ConfigureAwait(false) is { } found)
+                    _report.Add(found.Pauses ? RehearsalOutcome.Pauses : RehearsalOutcome.Unchecked, state.Kind, state.Identity, found.Cause);
             }
         }
 

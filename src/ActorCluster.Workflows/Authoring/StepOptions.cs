@@ -44,7 +44,7 @@ public sealed record StepOptions
     } = [];
 
     /// <summary>
-    /// Gets whether no later code needs what the step changes in the workflow's variables. Otherwise, the history records the changes.
+    /// Gets whether no later code needs what the step changes in the workflow's variables. Otherwise, a change pauses the instance.
     /// </summary>
     public bool DiscardsChanges { get; init; }
 

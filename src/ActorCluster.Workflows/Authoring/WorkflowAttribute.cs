@@ -12,8 +12,12 @@ public sealed class WorkflowAttribute(string name) : Attribute
     public int Version { get; set; } = 1;
 
     /// <summary>
-    /// Gets or sets whether a cancellation also cancels every later operation, unless that has <see cref="CancellationToken.None"/>. Otherwise, it
-    /// cancels only those that are open, and a fan-out continues. An instance keeps the value that the class had when it was canceled.
+    /// Gets or sets whether a cancellation also cancels every later operation, unless that has <see cref="CancellationToken.None"/>. The default is
+    /// true. With false, it cancels only those that are open, so a loop or a fan-out continues. If the class does not set this property, an instance
+    /// keeps the value with which it has started.
     /// </summary>
-    public bool StaysCanceled { get; set; }
+    public bool StaysCanceled { get => Cancellation ?? true; set => Cancellation = value; }
+
+    /// <summary>Gets the value that the class has set, or null.</summary>
+    internal bool? Cancellation { get; private set; }
 }

@@ -4,8 +4,8 @@ namespace ActorCluster.Workflows;
 
 /// <summary>Provides the durable operations of a workflow. Only the workflow's own code can use it, and not the code of a step or a call.</summary>
 /// <remarks>
-/// Canceling the instance cancels the operations that are open, and with <see cref="WorkflowAttribute.StaysCanceled"/> all later ones too. An
-/// operation's <c>cancellation</c> argument can also cancel it. <see cref="CancellationToken.None"/> means that nothing does.
+/// Canceling the instance cancels the operations that are open, and all later ones. An operation's <c>cancellation</c> argument can also
+/// cancel it. <see cref="CancellationToken.None"/> means that nothing does.
 /// </remarks>
 public sealed partial class WorkflowContext
 {
@@ -40,7 +40,7 @@ public sealed partial class WorkflowContext
 
     /// <summary>Runs any code, such as an HTTP request, at least once, and records its result.</summary>
     /// <param name="name">The step's name in the history. It need not be unique.</param>
-    /// <param name="step">The code. It runs later, on another thread, and not during a replay.</param>
+    /// <param name="step">The code. It runs later, on another thread, and not during a replay, so it must not change what it captures.</param>
     /// <param name="options">The retry policy and the timeout.</param>
     /// <param name="cancellation">Cancels the step's own token. The operation ends when the step has returned.</param>
     /// <exception cref="WorkflowOperationException">The last attempt has failed.</exception>

@@ -53,7 +53,7 @@ sealed class ForeignObjects
     /// <summary>Returns whether an object is a client of something, so that its private fields describe a connection rather than data.</summary>
     public bool IsService(object value) => DataShape.Of(value.GetType()).HasServiceMethods && HoldsResource(value);
 
-    public bool HoldsResource(object owner, int depth = ResourceDepth) => depth > 0 && DataShape.Of(owner.GetType()).Fields
+    bool HoldsResource(object owner, int depth = ResourceDepth) => depth > 0 && DataShape.Of(owner.GetType()).Fields
         .Select(field => field.GetValue(owner))
         .OfType<object>()
         .Where(part => !TypeRules.IsReplaceable(part.GetType()))

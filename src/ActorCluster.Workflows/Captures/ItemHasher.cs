@@ -18,9 +18,6 @@ sealed class ItemHasher(ForeignObjects foreign)
     const int MaxElements = 16;
     const int ElementsOfLongSequence = 2;
 
-    /// <summary>Gets whether it has left out the elements of a long collection.</summary>
-    public bool HasOmitted { get; private set; }
-
     /// <param name="value">The value.</param>
     /// <param name="budget">The objects that its parts share equally. Without any, only the value's own scalars count.</param>
     /// <returns>0 for null, and for an object that is not data.</returns>
@@ -72,7 +69,6 @@ sealed class ItemHasher(ForeignObjects foreign)
         try
         {
             var count = collection is ICollection counted ? counted.Count : collection.Cast<object?>().Take(MaxElements + 1).Count();
-            HasOmitted |= count > MaxElements;
             var remaining = count > MaxElements ? ofLong : count;
             var share = Share(budget, remaining);
             var hash = 1UL;

@@ -25,6 +25,15 @@ sealed class Items
     /// <summary>For each name, the item that all its operations have, or null if they differ. Equal operations have no order.</summary>
     readonly Dictionary<string, ulong?> _commonItems = new(StringComparer.Ordinal);
 
+    /// <summary>The names of several operations whose texts do not show whether the replay has kept their order.</summary>
+    readonly HashSet<string> _unverified = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// The differences between recorded and replayed items, each with its first recorded item, or null if another item has it too. An item is a sum
+    /// over the variables, so one difference in two items comes from a value that they share, and not from their order.
+    /// </summary>
+    readonly Dictionary<(string Name, ulong Difference), ulong?> _differences = [];
+
     string _input = "";
     string _longestResult = "";
     string _lastResult = "";
@@ -34,7 +43,15 @@ sealed class Items
     public string? Different { get; private set; }
 
     /// <summary>Gets the name of several operations whose entries do not show whether the replay has kept their order, or null.</summary>
-    public string? Unverified { get; private set; }
+    public string? Unverified => _unverified.Count == 0
+        ? null
+        : _differences.FirstOrDefault(one => one.Value is not null && _unverified.Contains(one.Key.Name)).Key.Name;
+
+    /// <summary>Notes that an operator has accepted the order of the operations so far.</summary>
+    public void ConfirmOrder() => _differences.Clear();
+
+    public static string Unconfirmed(string name) => $"The operations '{name}' now capture other values than the history has, so the replay cannot "
+        + "verify that each gets its own outcome";
 
     /// <summary>Notes a value that readers of the history can see.</summary>
     public void NoteVisible(Entry entry)
@@ -79,6 +96,8 @@ sealed class Items
         _samples[operation.Name] = scheduled.Item;
         if (scheduled.ItemHash == 0) return null;
         Different = operation.Name;
+        var difference = (operation.Name, scheduled.ItemHash - hash);
+        if (!_differences.TryAdd(difference, scheduled.ItemHash) && _differences[difference] != scheduled.ItemHash) _differences[difference] = null;
         operation.HasUnrecordedItem = true;
 
         // An index or an added variable changes every hash, but not the other values that the text names.
@@ -164,7 +183,7 @@ sealed class Items
 
     void NoteUnverified(Operation operation)
     {
-        if (_commonItems.GetValueOrDefault(operation.Name) is null) Unverified = operation.Name;
+        if (_commonItems.GetValueOrDefault(operation.Name) is null) _unverified.Add(operation.Name);
     }
 
     bool IsExchanged(string name, ulong recorded, ulong replayed)

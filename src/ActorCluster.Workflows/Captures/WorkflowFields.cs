@@ -3,7 +3,7 @@ using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>Finds the fields of a workflow's class whose changes the history must not record.</summary>
+/// <summary>Finds the fields of a workflow's class that hold services, which steps may change.</summary>
 static class WorkflowFields
 {
     static readonly TypeCache<HashSet<FieldInfo>> Excluded = new(static type => [.. MemberDiscovery.FieldsOf(type).Where(HasAttribute)]);

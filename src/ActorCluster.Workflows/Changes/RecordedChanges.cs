@@ -1,6 +1,6 @@
 namespace ActorCluster.Workflows;
 
-/// <summary>Applies the recorded changes of steps and calls to an execution that has not run them.</summary>
+/// <summary>Applies the changes of steps and calls that releases 0.6.0 and 0.7.0 have recorded. They are a stored format.</summary>
 sealed class RecordedChanges
 {
     const ulong OfAbsent = 1;
@@ -9,24 +9,12 @@ sealed class RecordedChanges
     /// <summary>A change is in the outcomes of all parallel steps that could have made it.</summary>
     readonly HashSet<(ulong Batch, int Number)> _applied = [];
 
-    long _indirectBytes;
-
-    /// <summary>Gets the first indirect change that could not be applied, or null.</summary>
-    public Doubt? Doubt { get; private set; }
-
-    /// <summary>Gets why a new attempt must record no indirect changes, or null. They must not fill the history of a correct workflow.</summary>
-    public string? WhyNoIndirectChanges => _indirectBytes < WorkflowLimits.IndirectChangeBytes
-        ? null
-        : $"The history already has {WorkflowLimits.IndirectChangeBytes} bytes of changes to fields that the steps do not name.";
-
-    /// <summary>Counts the changes of an outcome, whether or not this execution must apply them.</summary>
-    public void Count(Entry outcome)
-    {
-        foreach (var change in outcome.Changes) _indirectBytes += IsIndirect(change, outcome) ? change.CalculateSize() : 0;
-    }
+    /// <summary>Returns the variables that an outcome says have changed.</summary>
+    public static IEnumerable<string> VariablesOf(Entry outcome) =>
+        outcome.Changed.Union(outcome.Changes.Select(change => change.Path[0].TrimEnd('\'')));
 
     /// <summary>Returns what a change records about the value that it has replaced.</summary>
-    public static ulong HashOf(object? value)
+    static ulong HashOf(object? value)
     {
         if (value is null) return 0;
         if (value == Slot.Absent) return OfAbsent;
@@ -48,7 +36,7 @@ sealed class RecordedChanges
                 if (Slot.VariableOf(variables, change.Path)?.IsExcluded != true && _applied.Add((change.Batch, change.Number))) pending.Add(change);
             }
 
-            while (pending.Count > 0) ApplyFirstBatch(pending, outcome, variables, hasOverlapped);
+            while (pending.Count > 0) ApplyFirstBatch(pending, variables, hasOverlapped);
             return null;
         }
         catch (Exception e) when (!MemoryShortage.Caused(e))
@@ -57,38 +45,17 @@ sealed class RecordedChanges
         }
     }
 
-    static string VariableOf(Change change) => change.Path[0].TrimEnd('\'');
-
-    static bool IsIndirect(Change change, Entry outcome) => !outcome.Changed.Contains(VariableOf(change));
-
     /// <summary>Applies and removes the changes of one batch. All its paths describe the objects as they were before it.</summary>
-    void ApplyFirstBatch(List<Change> pending, Entry outcome, IReadOnlyList<Variable> variables, bool hasOverlapped)
+    static void ApplyFirstBatch(List<Change> pending, IReadOnlyList<Variable> variables, bool hasOverlapped)
     {
         var (batch, assignments) = (pending[0].Batch, new List<Action>(pending.Count));
-        List<Change>? indirect = null;
         foreach (var change in pending)
         {
-            if (change.Batch != batch) continue;
-            if (IsIndirect(change, outcome)) (indirect ??= []).Add(change);
-            else assignments.Add(Prepare(change, variables, hasOverlapped));
+            if (change.Batch == batch) assignments.Add(Prepare(change, variables, hasOverlapped));
         }
 
-        if (indirect is not null) assignments.AddRange(PrepareIndirect(indirect, variables, hasOverlapped));
         foreach (var assign in assignments) assign();
         pending.RemoveAll(change => change.Batch == batch);
-    }
-
-    List<Action> PrepareIndirect(IEnumerable<Change> changes, IReadOnlyList<Variable> variables, bool hasOverlapped)
-    {
-        try
-        {
-            return [.. changes.Select(change => Prepare(change, variables, hasOverlapped))];
-        }
-        catch (Exception e) when (!MemoryShortage.Caused(e))
-        {
-            Doubt ??= new Doubt(ChangeWatch.Quote(changes.Select(VariableOf).Distinct()), e.Message);
-            return [];
-        }
     }
 
     static Action Prepare(Change change, IReadOnlyList<Variable> variables, bool hasOverlapped)

@@ -1,20 +1,12 @@
-using Microsoft.Extensions.Logging;
-
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// The objects whose changes are not recorded, and that the code has replaced with the step's result. Another reference to such an object shows the
-/// change only in the execution that ran the step, so that execution must be replayed before it uses one, and before it ends.
+/// The objects whose changes an earlier release could not record, and that the code has replaced with the step's result. Another reference to such
+/// an object lacks the change.
 /// </summary>
-sealed partial class ReplacedObjects(WorkflowData data)
+sealed class ReplacedObjects(WorkflowData data)
 {
-    readonly Dictionary<object, (string Step, string Variable, bool HasChange)> _objects = new(ReferenceEqualityComparer.Instance);
-
-    /// <summary>Whether any of them has a change that a replay would not reproduce, and whether an operation has captured one.</summary>
-    bool _haveChanges;
-    bool _areChangesUsed;
-
-    public bool NeedReplay(bool hasEnded) => _areChangesUsed || (_haveChanges && hasEnded);
+    readonly Dictionary<object, (string Step, string Variable)> _objects = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Returns the changed variables on which later code can depend, because the step's result has not replaced them.</summary>
     /// <param name="step">The step, whose result the code has seen.</param>
@@ -26,8 +18,7 @@ sealed partial class ReplacedObjects(WorkflowData data)
         foreach (var (variable, value) in changed.Where(old => !IsKept(old)))
         {
             if (value is null or ValueType or string || !replaced.Add(value)) continue;
-            _objects[value] = (step.ToString(), variable.Name, step.HasRunHere);
-            _haveChanges |= step.HasRunHere;
+            _objects[value] = (step.ToString(), variable.Name);
         }
 
         // The owner of a replaced object is only another reference to it.
@@ -36,18 +27,14 @@ sealed partial class ReplacedObjects(WorkflowData data)
         static bool IsKept((Variable Variable, object? Value) old) => Variable.IsSame(old.Variable.Value, old.Value);
     }
 
-    /// <summary>Looks for the objects among those that new operations have captured.</summary>
-    public void Check(List<Operation> begun, string workflow, string id, ILogger logger)
+    /// <summary>Returns why a new operation must not run, if it has captured one of the objects, and otherwise null.</summary>
+    public string? Check(Operation begun)
     {
-        if (_objects.Count == 0) return;
-        var captured = begun.SelectMany(
-            operation => operation.Variables.Where(variable => variable.IsNamed).Select(variable => variable.Value).Append(operation.Argument));
-        foreach (var value in ObjectsOf(captured))
-        {
-            if (!_objects.Remove(value, out var replaced)) continue;
-            _areChangesUsed |= replaced.HasChange;
-            if (!replaced.HasChange) LogOutdated(logger, workflow, id, replaced.Variable, replaced.Step);
-        }
+        if (_objects.Count == 0) return null;
+        var captured = begun.Variables.Where(variable => variable.IsNamed).Select(variable => variable.Value).Append(begun.Argument);
+        if (ObjectsOf(captured).FirstOrDefault(_objects.ContainsKey) is not { } outdated) return null;
+        var (step, variable) = _objects[outdated];
+        return $"the {begun} uses the earlier object of '{variable}', which lacks the change that the {step} has made. Use that step's result";
     }
 
     IEnumerable<object> ObjectsOf(IEnumerable<object?> values)
@@ -56,10 +43,4 @@ sealed partial class ReplacedObjects(WorkflowData data)
         foreach (var value in values) hasher.Of(value);
         foreach (var found in hasher.Objects) yield return found;
     }
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Workflow {Workflow}/{WorkflowId}: an operation uses another reference to the earlier object of '{Variable}', which "
-            + "lacks the change that the {Step} has made. Only that step's result has it")]
-    static partial void LogOutdated(ILogger logger, string workflow, string workflowId, string variable, string step);
 }

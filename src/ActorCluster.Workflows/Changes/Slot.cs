@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Globalization;
 using System.Reflection;
-using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
@@ -28,22 +27,10 @@ readonly record struct Slot(object Owner, object Key)
         _ => ((IEnumerable)Owner).Cast<object?>().Skip((int)Key).FirstOrDefault(Absent),
     };
 
-    /// <summary>Gets whether its value can be replaced. A struct is only a copy.</summary>
-    public bool IsWritable => Key is FieldInfo ? Owner is not ValueType : Owner is IList { IsReadOnly: false } or IDictionary { IsReadOnly: false };
-
-    /// <exception cref="NotSupportedException">Another process could not find the slot.</exception>
-    public string Name => Key switch
-    {
-        FieldInfo member when Layout.FieldNamed(CompilerNames.SourceName(member)) == member => $".{CompilerNames.SourceName(member)}",
-        EntryKey entry => $"={KeysOf(Owner).WriteValue(entry.Value, "key")}",
-        int index when Layout.HasStableOrder => index.ToString(CultureInfo.InvariantCulture),
-        _ => throw new NotSupportedException($"A replay cannot find the changed part of {TypeNames.Display(Owner.GetType())}."),
-    };
-
     WatchedType Layout => WatchedType.Of(Owner);
 
     /// <summary>Returns the name of a variable. Those of different scopes can have the same name in the source code.</summary>
-    public static string NameOf(Variable variable, IReadOnlyList<Variable> all)
+    static string NameOf(Variable variable, IReadOnlyList<Variable> all)
     {
         var name = variable.Name;
         for (var index = 0; index < all.Count && !ReferenceEquals(all[index], variable); index++)

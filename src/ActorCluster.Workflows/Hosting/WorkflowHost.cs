@@ -19,9 +19,12 @@ sealed record HostedWorkflow(WorkflowType Type, Func<IServiceProvider, Workflow>
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
     /// <summary>Gets the services of its constructor that are not singletons.</summary>
-    public Lazy<IReadOnlyList<(Type Service, bool IsScoped)>> PerScope { get; init; } = new([]);
+    public Lazy<IReadOnlyList<(Type Service, bool KeepsData)>> PerScope { get; init; } = new([]);
 
     public bool HasServicesPerScope => PerScope.Value.Count > 0;
+
+    /// <summary>Gets whether a step could see what an earlier one has left in a service, such as a row that a <c>DbContext</c> tracks.</summary>
+    public bool NeedsScopePerStep => PerScope.Value.Any(service => service.KeepsData);
 }
 
 /// <summary>What the instances on one node share. This class is thread-safe.</summary>
@@ -51,7 +54,7 @@ sealed class WorkflowHost
         Services = services;
         var node = services.GetService<IOptions<ActorClusterOptions>>()?.Value;
         StrictJson = node?.StrictJson ?? false;
-        IsStrict = node?.StrictWorkflows ?? false;
+        IsStrict = node?.StrictWorkflows ?? true;
         Runners = new Slots(Options.MaxRunners);
         Memory = new RunnerMemory(Options.MaxRunnerBytes);
         Steps = new Slots(Options.MaxSteps);

@@ -26,8 +26,8 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains, IHostApplic
         foreach (var workflow in host.Names.SelectMany(host.VersionsOf))
         {
             workflow.Create(scope.ServiceProvider);
-            foreach (var (service, _) in workflow.PerScope.Value.Where(injected => injected.IsScoped))
-                host.Telemetry.SharesService(workflow.Type.Class, service);
+            foreach (var (service, _) in workflow.PerScope.Value.Where(injected => injected.KeepsData))
+                host.Telemetry.ReplaysForService(workflow.Type.Class, service);
         }
 
         await base.StartAsync(cancellationToken);

@@ -70,6 +70,7 @@ sealed partial class WorkflowTelemetry(ILogger logger)
         var level = entry switch
         {
             { Type: EntryType.WorkflowPaused or EntryType.SignalRejected or EntryType.Abandoned } or { Status: Status.Failed } => LogLevel.Warning,
+            { Status: Status.Canceled, Error: not null } => LogLevel.Warning,
             { Type: EntryType.Started } or { Status: Status.Completed } => LogLevel.Debug,
             _ => LogLevel.Information,
         };
@@ -83,18 +84,11 @@ sealed partial class WorkflowTelemetry(ILogger logger)
     public void ReportDoubts(string workflow, string id, Execution execution)
     {
         var items = execution.Items;
-        if (items.Unverified is { } repeated && IsFirst(nameof(items.Unverified))) LogUnverified(workflow, Printable(id), Printable(repeated));
+        if (!execution.IsStrict && items.Unverified is { } repeated && IsFirst(nameof(items.Unverified)))
+            LogUnverified(workflow, Printable(id), Printable(repeated));
         if (items.Different is { } changed && IsFirst(nameof(items.Different))) LogDifferent(workflow, Printable(id), Printable(changed));
-        if (execution.DroppedCache is { } cache && IsFirst(cache)) LogDroppedCache(workflow, Printable(id), cache);
-        ReportDoubt(workflow, id, execution.Doubt);
 
         bool IsFirst(string topic) => _logged.TryAdd((workflow, topic), true);
-    }
-
-    public void ReportDoubt(string workflow, string id, Doubt? doubt)
-    {
-        if (doubt is null || !_logged.TryAdd((workflow, doubt.Variables), true)) return;
-        LogDoubt(workflow, Printable(id), doubt.Variables, Printable(doubt.Reason));
     }
 
     public void ReportIgnoredCancellation(string workflow, string id, string reason) =>
@@ -107,9 +101,10 @@ sealed partial class WorkflowTelemetry(ILogger logger)
     }
 
     [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The constructor of {Workflow} takes {Service}, which is scoped, so parallel steps would share it. Take it from step.Services")]
-    public partial void SharesService(Type workflow, Type service);
+        Level = LogLevel.Information,
+        Message = "The constructor of {Workflow} takes {Service}, which is not a singleton, so the workflow replays to give each step a new one. "
+            + "In a long workflow, take it from step.Services")]
+    public partial void ReplaysForService(Type workflow, Type service);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "A step of the workflow {Workflow} cannot reach its instance, and is canceled")]
     public partial void ReportFailed(string workflow, Exception error);
@@ -129,25 +124,12 @@ sealed partial class WorkflowTelemetry(ILogger logger)
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Workflow {Workflow}/{WorkflowId} and possibly others: the replay cannot verify the order of the operations '{Operation}', because "
-            + "the history has other values or none. Check their outcomes if the order has changed, or comes from a hashed collection")]
+            + "the history has other values. Check their outcomes if the order has changed, or comes from a hashed collection")]
     partial void LogUnverified(string workflow, string workflowId, string operation);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Workflow {Workflow}/{WorkflowId} and possibly others: a step has changed {Variables}, and a replay may see another value. "
-            + "{Reason} Return what later code needs. If it needs nothing, mark the field [NonSerialized], or set StepOptions.DiscardsChanges. "
-            + "With StrictWorkflows, the replay pauses")]
-    partial void LogDoubt(string workflow, string workflowId, string variables, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Information,
         Message = "Workflow {Workflow}/{WorkflowId} and possibly others: the replay begins '{Operation}' with other values than the history, as "
             + "after a change of code or settings. A recorded outcome still applies")]
     partial void LogDifferent(string workflow, string workflowId, string operation);
-
-    [LoggerMessage(
-        Level = LogLevel.Information,
-        Message = "Workflow {Workflow}/{WorkflowId} and possibly others: a step has changed {Field}, which cannot be recorded and affects no public "
-            + "member. It is treated as a cache, which a replay lacks")]
-    partial void LogDroppedCache(string workflow, string workflowId, string field);
 }

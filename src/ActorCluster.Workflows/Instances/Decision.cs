@@ -32,7 +32,7 @@ sealed class Decision
         if (IsFull) return;
         if (grain.State.IsCancelPending && Open.Any(operation => !operation.IsShielded))
         {
-            Add(new Entry { Type = EntryType.CancelRequested, StaysCanceled = execution.Type.StaysCanceled });
+            Add(new Entry { Type = EntryType.CancelRequested, StaysCanceled = execution.WillStayCanceled });
             return;
         }
 

@@ -124,6 +124,7 @@ sealed class InstanceRequests(WorkflowGrain grain)
         if (start.Ticket is { } ticket) State.Parent = new Parent(InternalRequests.CallingInstance()) { Ticket = ticket };
         var traceParent = State.Parent is null ? Activity.Current?.Id : start.TraceParent;
         var started = new Entry { Type = EntryType.Started, Value = input, TraceParent = traceParent ?? "" };
+        started.StaysCanceled = type.StaysCanceled ?? true;
         foreach (var (key, value) in RequestContext.Entries) started.Context.Add(new Pair { Key = key, Value = value });
         grain.Lifecycle.BeginRun(started, type.Version);
         return new Empty();

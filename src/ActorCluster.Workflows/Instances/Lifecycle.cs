@@ -10,7 +10,7 @@ sealed class Lifecycle(WorkflowGrain grain)
     const string AwaitsOperator = "operator";
 
     const string IgnoredCancellation = "The instance was canceled, but its code continues, and another cancellation has no effect. Terminate it to "
-        + $"stop it, and set {nameof(WorkflowAttribute.StaysCanceled)} on its class so that a cancellation also stops later operations";
+        + $"stop it, and set {nameof(WorkflowAttribute.StaysCanceled)} = true on its class so that a cancellation also stops later operations";
 
     InstanceState State => grain.State;
 
@@ -23,9 +23,9 @@ sealed class Lifecycle(WorkflowGrain grain)
         Run(started);
     }
 
-    public void ContinueAsNew(string input)
+    public void ContinueAsNew(string input, bool staysCanceled)
     {
-        var started = new Entry { Type = EntryType.Started, Value = input, Context = { Journal.At(1).Context } };
+        var started = new Entry { Type = EntryType.Started, Value = input, StaysCanceled = staysCanceled, Context = { Journal.At(1).Context } };
         Journal.StopFrom(position: 1, terminates: false, discards: true);
         Journal.Clear();
         BeginRun(started, grain.Versions[^1].Type.Version);
@@ -41,20 +41,26 @@ sealed class Lifecycle(WorkflowGrain grain)
     /// <summary>No deployment resumes such an instance, because that repeats the effect of a step.</summary>
     public void PauseForResult(Entry attempt)
     {
-        Pause($"The {attempt.Describe()} has returned a result that cannot be stored. After you deploy a fix, resume the instance, which runs it "
-            + $"again with the same idempotency key. {attempt.Error.Message}");
-        State.PausedCode = AwaitsOperator;
+        const string Remedy = "After you deploy a fix, resume the instance, which runs it again with the same idempotency key.";
+        if (attempt.Changed.Count == 0)
+        {
+            Pause($"The {attempt.Describe()} has returned a result that cannot be stored. {Remedy} {attempt.Error.Message}");
+            State.PausedCode = AwaitsOperator;
+            return;
+        }
+
+        // The fix makes the step capture other values. If it is behind a patch, a restart from this operation takes the new branch.
+        PauseForOperator(attempt.Name, $"{attempt.Error.Message} {Remedy} If the fix is behind flow.Patched, restart from that operation instead.");
+        State.MismatchedOperation = attempt.Operation;
     }
 
-    /// <summary>The entry names the step, by which a replay knows that an operator has resumed the instance.</summary>
-    public void PauseForItem(Operation step)
-    {
-        var reason = $"The {step} may have run, and would now use its idempotency key with other values. If it handles another item, restore the "
-            + "order of the items first. Then resume the instance, which runs the step with the values that the code has.";
-        Change(Status.Paused, new Entry { Type = EntryType.WorkflowPaused, Kind = step.Kind, Name = step.Name, Error = WorkflowError.Of(reason) });
-        State.PausedCode = AwaitsOperator;
-        ScheduleCodeCheck();
-    }
+    public void PauseForItem(Operation step) => PauseForOperator(
+        step.Name,
+        $"The {step} may have run, and would now use its idempotency key with other values. If it handles another item, restore the "
+        + "order of the items first. Then resume the instance, which runs the step with the values that the code has.");
+
+    public void PauseForOrder(string name) => PauseForOperator(
+        name, $"{Items.Unconfirmed(name)}. If the order of their items has changed, restore it first. Then resume the instance.");
 
     public void ReportIgnoredCancellation()
     {
@@ -153,6 +159,15 @@ sealed class Lifecycle(WorkflowGrain grain)
         grain.Updates.Clear();
         foreach (var field in InstanceState.Descriptor.Fields.InFieldNumberOrder()) field.Accessor.Clear(State);
         State.MergeFrom(kept);
+    }
+
+    /// <summary>The entry names a step, by which a replay knows that an operator has accepted other values.</summary>
+    void PauseForOperator(string step, string reason)
+    {
+        var paused = new Entry { Type = EntryType.WorkflowPaused, Kind = OperationKind.Step, Name = step, Error = WorkflowError.Of(reason) };
+        Change(Status.Paused, paused);
+        State.PausedCode = AwaitsOperator;
+        ScheduleCodeCheck();
     }
 
     /// <summary>Returns the position of the next failure before the end, or that of the end.</summary>

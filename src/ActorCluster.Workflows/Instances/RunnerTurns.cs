@@ -75,6 +75,12 @@ sealed class RunnerTurns(WorkflowGrain grain)
             return ProgressOf([]);
         }
 
+        if (execution.UnconfirmedOrder is { } name)
+        {
+            grain.Lifecycle.PauseForOrder(name);
+            return ProgressOf([]);
+        }
+
         if (FindLatePoll(execution) is { } poll)
         {
             grain.Lifecycle.Restart(poll);
@@ -92,7 +98,7 @@ sealed class RunnerTurns(WorkflowGrain grain)
 
         foreach (var abandoned in execution.Open.Count > 0 ? Abandon(execution) : []) grain.Journal.Append(abandoned);
         State.Processed = execution.Position;
-        if (ending.Type == EntryType.Started) grain.Lifecycle.ContinueAsNew(ending.Value);
+        if (ending.Type == EntryType.Started) grain.Lifecycle.ContinueAsNew(ending.Value, execution.WillStayCanceled);
         else grain.Lifecycle.End(ending.Clone());
         return ProgressOf([]);
     }

@@ -6,15 +6,18 @@ namespace ActorCluster.Workflows;
 // Replays the instances of a backup. Only a runner starts attempts, so no step, call or child runs.
 partial class WorkflowGrain : IReplayedGrain
 {
+    const string HasRecordedChanges = "The history has changes that a step has made to its variables. It replays, but the instance pauses if another "
+        + "step makes one. Let such steps return their values, behind flow.Patched";
+
     /// <summary>A retry that is not verified yet is expected to mismatch, and the runner then narrows it.</summary>
     bool IReplayedGrain.NeedsReplay(ByteString state) =>
         InstanceState.Parser.ParseFrom(state) is { Status: Status.Running, Retries: not [.., { IsVerified: false }] };
 
-    async Task<string?> IReplayedGrain.ReplayAsync(string identity, ByteString state, Func<string, IAsyncEnumerable<ByteString>> readList)
+    async Task<ReplayFinding?> IReplayedGrain.ReplayAsync(string identity, ByteString state, Func<string, IAsyncEnumerable<ByteString>> readList)
     {
         var instance = InstanceState.Parser.ParseFrom(state);
         if (Versions.FirstOrDefault(version => version.Type.Version == instance.Version) is not { } code)
-            return $"This build lacks version {instance.Version} of the workflow";
+            return new($"This build lacks version {instance.Version} of the workflow", Pauses: true);
 
         var entries = instance.ShortJournal.IsEmpty
             ? readList(EntryStore.ListName).Select(bytes => Entry.Parser.ParseFrom(bytes))
@@ -29,7 +32,9 @@ partial class WorkflowGrain : IReplayedGrain
         };
         try
         {
-            return await await Task.WhenAny(Task.Run(() => FindMismatchAsync(execution, entries)), stuck.Task);
+            if (await await Task.WhenAny(Task.Run(() => FindMismatchAsync(execution, entries)), stuck.Task) is { } cause)
+                return new(cause, Pauses: true);
+            return execution.HasRecordedChanges ? new(HasRecordedChanges, Pauses: false) : null;
         }
         finally
         {
@@ -54,7 +59,7 @@ partial class WorkflowGrain : IReplayedGrain
                 : $"The history has {recorded} where the code begins {Describe(begun.Kind, begun.Name)}";
         }
 
-        return null;
+        return execution.UnconfirmedOrder is null ? null : "Repeated operations capture other values, so an operator must confirm their order";
     }
 
     /// <summary>A name can be built from data, as in $"mail {address}". The runtime interns only the names that are literals in code.</summary>

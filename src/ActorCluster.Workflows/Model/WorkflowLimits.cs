@@ -12,12 +12,6 @@ static class WorkflowLimits
     /// <summary>A commit or a page ends with the entry that exceeds this size. A child's input is in both its entry and a message.</summary>
     public const int BatchBytes = 128 * 1024;
 
-    /// <summary>The size of the changes that an outcome records.</summary>
-    public const int ChangeBytes = 128 * 1024;
-
-    /// <summary>The size of a run's changes to fields that its steps do not name. The attempts that are running then can exceed it.</summary>
-    public const int IndirectChangeBytes = 2 * 1024 * 1024;
-
     public const int BatchEntries = 256;
     public const int NameLength = 200;
     public const int Patches = 100;

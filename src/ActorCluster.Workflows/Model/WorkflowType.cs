@@ -4,7 +4,7 @@ using System.Reflection;
 namespace ActorCluster.Workflows;
 
 /// <summary>What a workflow class declares.</summary>
-sealed record WorkflowType(Type Class, string Name, int Version, Payload Input, bool StaysCanceled)
+sealed record WorkflowType(Type Class, string Name, int Version, Payload Input, bool? StaysCanceled)
 {
     const string KindPrefix = "workflow-";
     const int MaxNameLength = 50;
@@ -45,6 +45,6 @@ sealed record WorkflowType(Type Class, string Name, int Version, Payload Input, 
         _ = KindOf(declared.Name);
         var generic = type;
         while (generic.BaseType is { } parent && parent != typeof(Workflow)) generic = parent;
-        return new WorkflowType(type, declared.Name, declared.Version, Payload.Of(generic.GenericTypeArguments[0]), declared.StaysCanceled);
+        return new WorkflowType(type, declared.Name, declared.Version, Payload.Of(generic.GenericTypeArguments[0]), declared.Cancellation);
     }
 }

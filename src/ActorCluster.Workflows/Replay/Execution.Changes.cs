@@ -1,10 +1,26 @@
 namespace ActorCluster.Workflows;
 
-// Gives the code the changes that its steps and calls have made.
+// Handles the variables that steps and calls capture.
 sealed partial class Execution
 {
-    /// <inheritdoc cref="RecordedChanges.Doubt"/>
-    public Doubt? Doubt => _shared?.Recorded.Doubt;
+    RecordedChanges? _recorded;
+    ReplacedObjects? _replaced;
+
+    /// <summary>Gets whether the history has changes that an earlier release has recorded, and that the code needs.</summary>
+    public bool HasRecordedChanges => _recorded is not null;
+
+    /// <summary>Gets the name of the operations whose order an operator must confirm, or null.</summary>
+    public string? UnconfirmedOrder => IsStrict ? Items.Unverified : null;
+
+    /// <summary>Starts to watch the variables of an attempt. Returns null, and sets <see cref="Fault"/>, if they cannot be compared.</summary>
+    public CaptureWatch? Watch(Operation operation)
+    {
+        var watch = Captured.Watch(operation, operation.Captures);
+        if (watch.Obstacle is not { } obstacle) return operation.Watch = watch;
+        Captured.End(watch);
+        Stop(obstacle);
+        return null;
+    }
 
     /// <summary>Returns a step that must not start, because it may have used its idempotency key with other values, or null.</summary>
     public Operation? FindStepWithOtherItem(long nowMs)
@@ -19,43 +35,38 @@ sealed partial class Execution
         return null;
     }
 
-    void CompleteWithChanges(Operation operation, Entry outcome, ChangeWatch? watch)
+    void CompleteWithChanges(Operation operation, Entry outcome)
     {
         var isRecorded = outcome.Changes.Count > 0;
         var hasOverlapped = _runs != operation.BegunInRun;
         var obstacle = isRecorded ? null : outcome.WhyUnrecorded;
-        Shared.Recorded.Count(outcome);
-        if (isRecorded && operation.HasRunHere)
-        {
-            // The call of an earlier activation may have committed instead of this one's.
-            _hasUnrecordedChanges |= watch is null || !watch.Changes.Take(outcome.Changes.Count).SequenceEqual(outcome.Changes);
-            if (watch?.IsOutdated == true) obstacle = SharedData.OutdatedReason;
-        }
 
+        // A step that now returns its value cannot read an outcome that has only the change, and that error would hide the cause.
+        var lacksResult = outcome.Value.Length == 0 && operation.Body?.Result is not null;
         List<(Variable Variable, object? Value)> changed = [];
         RunCode(outcome, () =>
         {
-            if (isRecorded && !operation.HasRunHere) obstacle = Shared.Recorded.Apply(outcome, operation.Variables, hasOverlapped);
+            if (isRecorded) obstacle = (_recorded ??= new()).Apply(outcome, operation.Variables, hasOverlapped);
             if (obstacle is not null) changed = [.. operation.Variables.Where(IsChanged).Select(variable => (variable, variable.Value))];
-            operation.Complete?.Invoke(outcome);
+            if (lacksResult) obstacle = "The history has no result of it.";
+            else operation.Complete?.Invoke(outcome);
         });
-        var stale = Shared.Replaced.FindKept(operation, changed).ConvertAll(variable => variable.Name);
-        if (IsStrict && Doubt is { } doubt) StopForChange(operation, doubt.Variables, doubt.Reason);
-
-        // The execution that has run the step has its unrecorded changes, so only the next one must pause.
-        if (obstacle is not null && (isRecorded || !operation.HasRunHere))
+        if (obstacle is not null)
         {
-            if (isRecorded) stale.AddRange(outcome.Changed.Except(operation.Variables.Select(variable => variable.Name)));
-            if (stale.Count > 0) StopForChange(operation, ChangeWatch.Quote(stale), obstacle);
+            var stale = (_replaced ??= new(Captured.Data)).FindKept(operation, changed).ConvertAll(variable => variable.Name);
+            if (isRecorded) stale.AddRange(RecordedChanges.VariablesOf(outcome).Except(operation.Variables.Select(variable => variable.Name)));
+            if (lacksResult) stale = [.. RecordedChanges.VariablesOf(outcome)];
+            if (stale.Count > 0) StopForChange(operation, CaptureWatch.Quote(stale), obstacle);
         }
 
         // The first fault is reported, and a missing change can be the cause of those that this finds.
         EndRun();
 
-        bool IsChanged(Variable variable) => outcome.Changed.Contains(variable.Name) && (IsStrict ? !variable.IsExcluded : variable.IsNamed);
+        bool IsChanged(Variable variable) => !variable.IsExcluded && RecordedChanges.VariablesOf(outcome).Contains(variable.Name);
     }
 
     void StopForChange(Operation operation, string variables, string reason) => Stop(
-        $"the {operation} has changed {variables}, which a replay cannot reproduce. Return the changed value and assign the result. If no later code "
-        + $"needs the change, mark the field [NonSerialized], or set {nameof(StepOptions)}.{nameof(StepOptions.DiscardsChanges)}. {reason}");
+        $"the history says that the {operation} has changed {variables}, which the replay cannot reproduce. If you have corrected the step, keep its "
+        + $"earlier code behind flow.Patched. If no later code needs the change, mark the field [NonSerialized], or set {nameof(StepOptions)}."
+        + $"{nameof(StepOptions.DiscardsChanges)}. Otherwise return the value, and restart the instance from the step. {reason}");
 }

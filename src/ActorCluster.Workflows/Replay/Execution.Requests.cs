@@ -7,6 +7,7 @@ sealed partial class Execution
 {
     /// <summary>Whether a query or a validator runs, which the journal does not record.</summary>
     bool _isReading;
+    bool _hasValidatorChanges;
     int _runningUpdates;
 
     public Handlers Queries => field ??= new Handlers("query");
@@ -57,7 +58,7 @@ sealed partial class Execution
     /// <summary>The validator sees the time at which the update has arrived.</summary>
     void RunValidator(Action<object> validate, object update, long arrivedMs)
     {
-        var (changes, beforeMs) = (Shared.Watch(validate), NowMs);
+        var (changes, beforeMs) = (Captured.Watch(operation: null, Captured.Data.CapturesOf(validate)), NowMs);
         NowMs = Math.Max(NowMs, arrivedMs);
         try
         {
@@ -70,9 +71,8 @@ sealed partial class Execution
         finally
         {
             NowMs = beforeMs;
-            Shared.Compare();
-            changes?.End();
-            _hasUnrecordedChanges |= changes?.ChangedInBoth.Any() == true;
+            _hasValidatorChanges |= Captured.ChangesOf(changes).Length > 0;
+            Captured.End(changes);
         }
     }
 

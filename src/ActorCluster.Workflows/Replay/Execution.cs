@@ -13,11 +13,13 @@ sealed partial class Execution
     static readonly string ForeignAwait =
         "the code awaits something other than an operation of its WorkflowContext; move that into a step" + RuntimeAsync.Advice;
 
+    /// <summary>No history has room for more operations by default, so only a loop that catches its cancellation begins that many.</summary>
+    const int MaxSkipped = 25_000;
+
     readonly Func<Workflow> _create;
     readonly InstanceState _state;
     readonly ReplayScheduler _scheduler;
     readonly WorkflowContext _context;
-    readonly ILogger _logger;
     readonly OpenOperations _open = new();
     readonly Dictionary<string, int> _occurrences = new(StringComparer.Ordinal);
     readonly Dictionary<string, bool> _patches = new(StringComparer.Ordinal);
@@ -28,11 +30,12 @@ sealed partial class Execution
 
     /// <summary>The operations that the code has begun since it was last resumed.</summary>
     readonly List<Operation> _begun = [];
-    SharedData? _shared;
+    readonly SkippedOperations _skipped = new();
+    CapturedData? _captured;
     Task<string>? _main;
     int _operations;
     int _runs;
-    bool _hasUnrecordedChanges;
+    int _takenPatches;
     bool _staysCanceled;
     HashSet<string>? _canceledWork;
     Entry? _lastOutcome;
@@ -48,7 +51,6 @@ sealed partial class Execution
         Type = type;
         _create = create;
         _state = state;
-        _logger = logger;
         _scheduler = new ReplayScheduler(() => Stop(ForeignAwait));
         _context = new WorkflowContext(this, id, logger);
         _control = new ControlReplay(NewReplay);
@@ -63,19 +65,16 @@ sealed partial class Execution
     /// <summary>Gets whether the code has begun an operation again that the cancellation of the instance has canceled.</summary>
     public bool RepeatsCanceledWork { get; private set; }
 
-    public SharedData Shared => _shared ?? throw new InvalidOperationException("The code has not started.");
+    public CapturedData Captured => _captured ?? throw new InvalidOperationException("The code has not started.");
 
     /// <summary>Gets how long the code may run without reaching an await.</summary>
     public TimeSpan MaxBlockingTime { get; init; } = WorkflowOptions.DefaultBlockingTime;
 
     /// <inheritdoc cref="ActorClusterOptions.StrictWorkflows"/>
-    public bool IsStrict { get; init; }
+    public bool IsStrict { get; init; } = true;
 
     /// <summary>Gets the action that is called, on another thread, if the code cannot be interrupted.</summary>
     public Action OnStuck { get; init; } = () => { };
-
-    /// <inheritdoc cref="SharedData.DroppedCache"/>
-    public string? DroppedCache => _shared?.DroppedCache;
 
     public string RunId => _state.RunId;
 
@@ -109,10 +108,13 @@ sealed partial class Execution
     /// <summary>Gets how many copies of the workflow's data it holds.</summary>
     public int Copies => _control.HasStarted ? 2 : 1;
 
+    /// <summary>Gets whether a cancellation that arrives now must also cancel the later operations.</summary>
+    public bool WillStayCanceled { get; private set; }
+
     public bool HasStopped => Ending is not null || Fault is not null;
 
     /// <summary>Gets whether its next entries could depend on a change by a step or a validator, which a replay would not see.</summary>
-    public bool MustBeReplayed => Fault is null && (_hasUnrecordedChanges || _shared?.Replaced.NeedReplay(hasEnded: Ending is not null) == true);
+    public bool MustBeReplayed => Fault is null && (_hasValidatorChanges || _captured?.HasChanged == true);
 
     /// <summary>Returns the open operation with a number, or null.</summary>
     public Operation? Find(int operation) => _open.Find(operation);
@@ -122,6 +124,7 @@ sealed partial class Execution
     {
         Position = entry.Position;
         if (Fault is not null) return;
+        _control.Add(entry);
         if (!_state.Discards(entry)) Polls.Note(entry, Find(entry.Operation));
         if (entry.Type is EntryType.WorkflowPaused or EntryType.Ended)
         {
@@ -132,6 +135,7 @@ sealed partial class Execution
         if (entry is { Type: EntryType.WorkflowPaused, Kind: OperationKind.Step } or { Type: EntryType.Recovered, Operation: 0 })
         {
             foreach (var operation in Open) operation.MayUseOtherItem = entry.Type == EntryType.WorkflowPaused;
+            if (entry.Type == EntryType.WorkflowPaused) Items.ConfirmOrder();
         }
 
         if (_state.Discards(entry)) Skip(entry);
@@ -142,7 +146,6 @@ sealed partial class Execution
         else if (entry.Type == EntryType.Scheduled) Run(entry, () => StartUpdate(entry));
         else if (entry.Type == EntryType.CancelRequested) Run(entry, () => Cancel(entry));
         else if (entry.Operation > 0 && entry.Type != EntryType.Abandoned) ApplyToOperation(entry);
-        _control.Add(entry);
     }
 
     /// <summary>Opens an operation, and returns the task of its result.</summary>
@@ -150,9 +153,9 @@ sealed partial class Execution
     {
         CheckAccess();
         var token = cancellation.GetValueOrDefault();
-        if (token.IsCancellationRequested) return Task.FromCanceled<T>(token);
+        if (token.IsCancellationRequested) return token == Cancellation ? Skip<T>(operation, hasToken: true) : Task.FromCanceled<T>(token);
         operation.IsShielded = cancellation is { CanBeCanceled: false };
-        if (_staysCanceled && !operation.IsShielded) return Task.FromCanceled<T>(Cancellation);
+        if (_staysCanceled && !operation.IsShielded) return Skip<T>(operation, hasToken: false);
         RepeatsCanceledWork |= !operation.IsShielded && _canceledWork?.Contains(operation.Name) == true;
 
         var result = new TaskCompletionSource<T>();
@@ -178,10 +181,11 @@ sealed partial class Execution
     {
         CheckAccess();
         if (_patches.TryGetValue(name, out var isPatched)) return isPatched;
-        if (_patches.Count == WorkflowLimits.Patches) Stop($"the code has more than {WorkflowLimits.Patches} patches; add a version instead");
         var isRecorded = _state.Patches.Contains(name);
         var hasPassed = (IsReplaying || Position <= _state.UnrecordedUntil) && !IsAtDiscardedMismatch();
         if (!isRecorded && !hasPassed) _newPatches.Add(name);
+        if ((isRecorded || !hasPassed) && ++_takenPatches > WorkflowLimits.Patches)
+            Stop($"the code has more than {WorkflowLimits.Patches} patches; add a version instead");
         return _patches[name] = isRecorded || !hasPassed;
     }
 
@@ -213,7 +217,8 @@ sealed partial class Execution
     void Start(Entry started)
     {
         var workflow = _create();
-        _shared = new SharedData(new WorkflowData(workflow, _create), _control, IsStrict);
+        _captured = new CapturedData(new WorkflowData(workflow, _create), _control);
+        WillStayCanceled = Type.StaysCanceled ?? started.StaysCanceled;
         _main = workflow.InvokeAsync(_context, Type.Input.Read(started.Value), RejectResult);
     }
 
@@ -222,6 +227,14 @@ sealed partial class Execution
     {
         var fails = _state.Status == Status.Failed || (_state.Parent is not null && !IsStrict && WorkflowLimits.IsTooLarge(error));
         if (!fails) Stop($"the workflow has returned a result that cannot be stored. {error.Message}");
+    }
+
+    /// <summary>Such an operation ends without an await, so a loop that catches its exception would keep the thread forever.</summary>
+    Task<T> Skip<T>(Operation operation, bool hasToken)
+    {
+        _skipped.Add(operation, hasToken);
+        if (_skipped.Count > MaxSkipped) Stop($"the code keeps beginning the {operation} after its cancellation; let that exception end the loop");
+        return Fault is null ? Task.FromCanceled<T>(Cancellation) : new TaskCompletionSource<T>().Task;
     }
 
     void Skip(Entry discarded)
@@ -247,7 +260,7 @@ sealed partial class Execution
 
     void CompareItem(Operation operation, Entry recorded)
     {
-        if (Items.Compare(operation, recorded, Shared.Data.Foreign) is { } difference) Stop(difference);
+        if (Items.Compare(operation, recorded, Captured.Data.Foreign) is { } difference) Stop(difference);
     }
 
     void CloseAfterEnding(Entry entry)
@@ -273,8 +286,10 @@ sealed partial class Execution
         }
 
         _lastOutcome = outcome;
-        var watch = Shared.StopWatching(operation);
-        if (operation.NeedsChangesOf(outcome)) CompleteWithChanges(operation, outcome, watch);
+
+        // The outcome of a call can arrive before its attempt has ended.
+        if (operation.Watch is { } watch) Captured.End(watch);
+        if (operation.NeedsChangesOf(outcome)) CompleteWithChanges(operation, outcome);
         else Run(outcome, () => operation.Complete?.Invoke(outcome));
     }
 
@@ -303,8 +318,7 @@ sealed partial class Execution
         NowMs = Math.Max(NowMs, cause.TimeMs);
         Items.NoteVisible(cause);
         _runs++;
-        _shared?.Suspend();
-        _control.Add(cause); // Before the suspension, an attempt could have found the control ahead of this execution.
+        _captured?.Suspend();
         try
         {
             using var watch = Watch();
@@ -321,8 +335,10 @@ sealed partial class Execution
     void EndRun()
     {
         if (_runningUpdates > 0) ThrowIfUpdateLackedMemory();
-        if (_shared is { } shared) IdentifyBegun(shared);
-        if (_main is { IsCompleted: true } main) Ending ??= EndingOf(main);
+        if (_captured is { } captured) IdentifyBegun(captured);
+        if (_main is { IsCompleted: true } main) Ending ??= _skipped.AddTo(EndingOf(main));
+        if (Ending is { Type: EntryType.Started } or { Status: Status.Completed }) CheckUnstarted();
+        _begun.Clear();
         if (Ending is null && Open.Count == _runningUpdates) Stop(ForeignAwait);
     }
 
@@ -335,24 +351,33 @@ sealed partial class Execution
         $"the code has blocked its thread for {MaxBlockingTime}. Await operations instead of using Result or Wait, and move slow work into a step");
 
     /// <summary>It runs after the code has reached its awaits, so it sees the values that the operations will see.</summary>
-    void IdentifyBegun(SharedData shared)
+    void IdentifyBegun(CapturedData captured)
     {
-        shared.Resume();
+        captured.Resume();
         foreach (var operation in _begun)
         {
-            if (operation.Body is { } body) operation.Variables = shared.Data.VariablesOf(body.Code);
-            if (Items.Identify(operation, shared.Data.Foreign) is { } problem) Stop(problem);
+            if (operation.Body is { } body) operation.Captures = captured.Data.CapturesOf(body.Code);
+            if (Items.Identify(operation, captured.Data.Foreign) is { } problem) Stop(problem);
+            if (Position > _state.Processed && _replaced?.Check(operation) is { } outdated) Stop(outdated);
         }
+    }
 
-        shared.Replaced.Check(_begun, Type.Name, _context.Id, Position > _state.Processed ? _logger : NullLogger.Instance);
-        _begun.Clear();
+    /// <summary>Work that the code begins just before it returns would never start. The caller of an unfinished update gets an error.</summary>
+    void CheckUnstarted()
+    {
+        if (Position <= _state.Processed || _runningUpdates > 0 || _begun.Find(operation => !operation.IsCanceled) is not { } unstarted) return;
+        Stop($"the code ends without awaiting the {unstarted}, which would never start. Await it, or cancel its token");
     }
 
     Entry EndingOf(Task<string> main)
     {
         try
         {
-            return new Entry { Type = EntryType.Ended, Status = Status.Completed, Value = main.GetAwaiter().GetResult() };
+            var result = main.GetAwaiter().GetResult();
+
+            // The result would claim work that has not run. An instance that an earlier release has completed must still replay.
+            if (_skipped.HaveUnexpectedWork && _state.Status != Status.Completed) return new() { Type = EntryType.Ended, Status = Status.Canceled };
+            return new Entry { Type = EntryType.Ended, Status = Status.Completed, Value = result };
         }
         catch (OperationCanceledException) when (_cancellation.IsCancellationRequested)
         {

@@ -55,8 +55,8 @@ sealed class Operation(OperationKind kind, string name)
     /// <summary>Gets or sets the attempt that runs, or whose result has yet to be recorded.</summary>
     public IAttempt? Attempt { get; set; }
 
-    /// <summary>Gets whether its attempt has used the variables of this execution.</summary>
-    public bool HasRunHere => Attempt is Attempt local && local.Operation == this;
+    /// <summary>Gets or sets the watch of the last attempt that has used the variables of this execution.</summary>
+    public CaptureWatch? Watch { get; set; }
 
     public bool IsShielded { get; set; }
 
@@ -67,8 +67,10 @@ sealed class Operation(OperationKind kind, string name)
     /// <summary>Gets or sets whether a retry has discarded its failure, and the journal has yet to open it again.</summary>
     public bool NeedsRetry { get; set; }
 
-    /// <summary>Gets or sets the workflow's variables that a step or a call uses.</summary>
-    public IReadOnlyList<Variable> Variables { get; set; } = [];
+    public Captures Captures { get; set; } = Captures.None;
+
+    /// <summary>Gets the workflow's variables that a step or a call uses.</summary>
+    public IReadOnlyList<Variable> Variables => Captures.Variables;
 
     public ulong ItemHash { get; set; }
 

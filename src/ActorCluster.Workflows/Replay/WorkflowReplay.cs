@@ -24,6 +24,7 @@ public static class WorkflowReplay
         var execution = new Execution(type, () => workflow, recorded.Id, recorded.State, NullLogger.Instance);
         foreach (var entry in recorded.Entries) execution.Apply(entry);
         if (execution.Fault is { } fault) throw new WorkflowReplayException(fault);
+        if (execution.UnconfirmedOrder is { } name) throw new WorkflowReplayException(Items.Unconfirmed(name));
 
         var status = recorded.State.Status;
         if (!recorded.State.HasEnded || status == Status.Terminated || execution.Ending?.Status == status) return;

@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows;
 
 /// <summary>Runs one attempt of a step or a call, concurrently with its runner.</summary>
 sealed partial class Attempt(
-    WorkflowGrain grain, BackgroundWork work, string runId, Operation operation, RunnerMemory.Account memory, ChangeWatch? watch) : IAttempt
+    WorkflowGrain grain, BackgroundWork work, string runId, Operation operation, RunnerMemory.Account memory, CaptureWatch watch) : IAttempt
 {
     /// <summary>A retry after an unknown outcome is safe, because only one transaction can settle a call.</summary>
     public static readonly StepOptions CallRetries = new() { MaxAttempts = int.MaxValue, RetryWhen = MaySucceedLater };
@@ -46,7 +46,7 @@ sealed partial class Attempt(
     long NowMs => work.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Lets the attempt end although the workflow's code has not returned.</summary>
-    public void ReleaseWatch() => watch?.Shared.Release();
+    public void ReleaseWatch() => watch.Owner.Release();
 
     public bool IsLost(long nowMs) => IsDeferred;
 
@@ -75,11 +75,11 @@ sealed partial class Attempt(
             var stillRuns = running is { IsCompleted: false };
             var failure = _unstorable is { } cause ? Unstored(cause) : Failed(e, mayRetry: true);
             if (stillRuns) failure.Changed.Add(operation.Variables.Select(variable => variable.Name));
-            else if (watch is not null) await watch.Shared.CollectAsync(watch, failure);
+            else failure.Changed.Add(await watch.Owner.ChangesOfAsync(watch));
             _result = failure;
         }
 
-        watch?.End();
+        watch.Owner.End(watch);
         memory.AddResult(_result?.Value.Length ?? 0);
         notify();
         _ended.Set();
@@ -166,15 +166,15 @@ sealed partial class Attempt(
             : null;
     }
 
-    /// <summary>The outcome has the changes so far. The block of a call can run again afterward.</summary>
+    /// <summary>It throws if the outcome must not be recorded, which also aborts the transaction of a call.</summary>
     async ValueTask<Entry> CompletedAsync(object? result)
     {
         var outcome = new Entry(_outcome);
         try
         {
+            outcome.Changed.Add(await watch.Owner.ChangesOfAsync(watch));
+            if (outcome.Changed.Count > 0 && !watch.Discards) throw new InvalidOperationException(DescribeChange(outcome));
             if (Body.Result is { } type) outcome.Value = Payload.Of(type).WriteResult(result);
-            if (watch is not null) await watch.Shared.CollectAsync(watch, outcome);
-            grain.Host.Telemetry.ReportDoubt(grain.Name, grain.Identity, watch?.Doubt);
             return outcome;
         }
         catch (Exception e) when (!MemoryShortage.Caused(e))
@@ -184,10 +184,11 @@ sealed partial class Attempt(
         }
     }
 
-    /// <summary>
-    /// The code has succeeded, so a retry would only repeat the effect. The instance pauses, except for a result that is too large: that depends on
-    /// the data, and workflows of release 0.5.0 catch it.
-    /// </summary>
+    static string DescribeChange(Entry outcome) =>
+        $"The {outcome.Describe()} has changed {CaptureWatch.Quote(outcome.Changed)}, or a parallel one has, and a replay would lack that change. "
+        + "Return the value, and assign it after the await. Inject a client or a cache, or keep it in a [NonSerialized] field.";
+
+    /// <summary>The code has succeeded, so a retry would only repeat the effect. The instance pauses instead.</summary>
     Entry Unstored(Exception error) => WorkflowLimits.IsTooLarge(error) && !grain.Host.IsStrict
         ? Failed(error, mayRetry: false)
         : new(_outcome) { Type = EntryType.AttemptFailed, DueMs = NowMs, IsResultUnstored = true, Error = WorkflowError.Of(error) };

@@ -29,6 +29,15 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
     /// <summary>Gets the factory for the next execution, whose attempts keep its services alive.</summary>
     public Func<Workflow> CreateWorkflow => _scope.CreateWorkflow;
 
+    /// <summary>Gets whether an attempt cannot start, because another one has used the services of this execution.</summary>
+    public bool AwaitsScope { get; private set; }
+
+    /// <summary>
+    /// Returns whether the next attempt needs a new execution, whose constructor gets new services. It begins before the code sees an outcome, so
+    /// that the next step runs with the values with which it was scheduled.
+    /// </summary>
+    public bool NeedNewScope(Progress progress) => AwaitsScope || (_scope.IsUsed && progress.Entries.Exists(entry => entry.IsOutcome));
+
     /// <summary>Takes the attempts of an execution that is dropped. The next one gets new services.</summary>
     public void TakeFrom(Execution execution)
     {
@@ -39,6 +48,7 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
 
         _ = _scope.ReleaseAsync();
         _scope = new ExecutionScope(grain, code);
+        AwaitsScope = false;
     }
 
     /// <summary>Returns whether the node needs the memory of an execution, and no attempt would be lost with it.</summary>
@@ -119,12 +129,18 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
             if (operation is not { Scheduled: not null, Attempt: null, IsCanceled: false } || !operation.IsActive(nowMs)) continue;
             if (operation.HasUnrecordedItem || (operation.Kind == OperationKind.Step && work.IsShuttingDown)) continue;
             if (operation.Kind == OperationKind.Step ? ++steps > grain.Host.Options.MaxStepsPerInstance : ++calls > MaxCalls) continue;
-            var watch = execution.Shared.Watch(operation, execution.Position);
+            if (AwaitsScope || execution.Watch(operation) is not { } watch) break;
+            if (code.NeedsScopePerStep && watch.HasServices && !_scope.TryUse())
+            {
+                execution.Captured.End(watch);
+                AwaitsScope = true;
+                break;
+            }
+
             added.Add(new Attempt(grain, work, execution.RunId, operation, _memory, watch));
             operation.Attempt = added[^1];
         }
 
-        if (added.Count > 0) execution.Shared.Compare();
         return added;
     }
 }

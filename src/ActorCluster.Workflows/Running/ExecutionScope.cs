@@ -8,6 +8,12 @@ sealed class ExecutionScope(WorkflowGrain grain, HostedWorkflow code)
     readonly List<Task> _users = [];
     AsyncServiceScope? _scope;
 
+    /// <summary>Gets whether an attempt has had the services, so that a unit of work among them may track its rows.</summary>
+    public bool IsUsed { get; private set; }
+
+    /// <summary>Gives the services to one attempt, unless another has had them.</summary>
+    public bool TryUse() => !IsUsed && (IsUsed = true);
+
     public Workflow CreateWorkflow()
     {
         _scope ??= grain.Host.Services.CreateAsyncScope();

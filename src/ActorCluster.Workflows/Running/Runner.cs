@@ -104,7 +104,7 @@ sealed class Runner(WorkflowGrain grain)
                 return false; // The reminder starts the next runner.
             }
 
-            var mustReplay = replays.AreNeededFor(progress, execution);
+            var mustReplay = replays.AreNeededFor(progress, execution) || attempts.NeedNewScope(progress);
             foreach (var entry in mustReplay ? [] : progress.Entries) execution.Apply(entry);
             grain.Host.Telemetry.ReportDoubts(grain.Name, grain.Identity, execution);
             if (mustReplay || execution.MustBeReplayed)
@@ -117,8 +117,9 @@ sealed class Runner(WorkflowGrain grain)
 
             var isUpToDate = execution.Position == progress.State.Entries && !execution.HasStopped;
             if (isUpToDate) attempts.Update(execution, progress);
+            isUpToDate &= !execution.HasStopped;
             if (isUpToDate && progress.Update is { } update) execution.Validate(update);
-            else if (isUpToDate && (progress.Entries.Count == 0 || OnlyAwaitsAttempts(execution, progress.State)))
+            else if (isUpToDate && !attempts.AwaitsScope && (progress.Entries.Count == 0 || OnlyAwaitsAttempts(execution, progress.State)))
             {
                 var isIdle = progress.State.RunnerEpoch.Length == 0;
                 var lingerTicks = Math.Min(LongestLingerTicks, 1 + (execution.Position / EntriesPerLingerTick));

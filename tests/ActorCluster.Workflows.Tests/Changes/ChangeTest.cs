@@ -2,15 +2,13 @@ using ActorCluster.Simulation.Grains;
 
 namespace ActorCluster.Workflows.Tests.Changes;
 
-/// <summary>The base of tests that run one instance of a workflow class, with or without the strict setting.</summary>
+/// <summary>The base of tests that run one instance of a workflow class, with default settings.</summary>
 public abstract class ChangeTest : IDisposable
 {
     protected static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     readonly LogLines _warnings = new();
     Func<Workflow> _create = () => Scripted.Types;
-
-    protected bool IsStrict { get; set; }
 
     protected WorkflowOptions Options { get; } = new();
 
@@ -19,7 +17,7 @@ public abstract class ChangeTest : IDisposable
     protected IEnumerable<string> Warnings => _warnings;
 
     protected GrainTest Test =>
-        field ??= GrainTest.OfKinds((kinds, _) => kinds.AddWorkflows(Options, NodeServices.Create(IsStrict, _warnings), () => _create()));
+        field ??= GrainTest.OfKinds((kinds, _) => kinds.AddWorkflows(Options, NodeServices.Logging(_warnings), () => _create()));
 
     protected IWorkflowHandle<Scripted> Run => Test.Workflow<Scripted>("a");
 
@@ -59,18 +57,5 @@ public abstract class ChangeTest : IDisposable
         var stopped = await Assert.ThrowsAsync<WorkflowResultException>(() => Run.GetResultAsync());
         Assert.Contains(reason, stopped.Message, StringComparison.Ordinal);
         Assert.Equal(WorkflowStatus.Paused, stopped.Info.Status);
-    }
-
-    /// <summary>Requires a pause under the strict setting, and otherwise a result and one warning.</summary>
-    protected async Task AssertDoubtAsync(string variable, string result)
-    {
-        if (IsStrict)
-        {
-            await AssertPausesAsync($"'{variable}'");
-            return;
-        }
-
-        Assert.Equal(result, await Run.GetResultAsync());
-        Assert.Matches($"'{variable}'.*StrictWorkflows", Assert.Single(Warnings));
     }
 }

@@ -4,13 +4,9 @@ namespace ActorCluster.Workflows.Tests.Changes;
 
 public sealed class ExcludedFieldTests : ChangeTest
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_excluded_client_logs_in_again_and_its_token_is_not_in_the_history(bool isStrict)
+    [Fact]
+    public async Task An_excluded_client_logs_in_again_and_its_token_is_not_in_the_history()
     {
-        IsStrict = isStrict;
-
         await StartAsync(() => new ExcludesToken(Gateway));
 
         await AssertCompletesAsync("");
@@ -29,21 +25,8 @@ public sealed class ExcludedFieldTests : ChangeTest
     }
 
     [Fact]
-    public async Task A_running_instance_forgets_its_recorded_token_when_the_attribute_is_deployed()
-    {
-        await StartAsync(() => new RecordsToken(Gateway));
-        Test.Advance(TimeSpan.FromMinutes(1));
-
-        Deploy(() => new ExcludesToken(Gateway));
-
-        await AssertCompletesAsync("");
-        Assert.Equal(2, Gateway.Logins);
-    }
-
-    [Fact]
     public async Task The_attribute_lets_a_paused_instance_continue()
     {
-        IsStrict = true;
         await StartAsync(() => new RendersText());
         await AssertPausesAsync("[NonSerialized]");
 

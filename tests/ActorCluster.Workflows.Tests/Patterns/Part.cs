@@ -6,15 +6,12 @@ namespace ActorCluster.Workflows.Tests.Patterns;
 public enum Pattern
 {
     OrderedLoop,
-    ReplacedObject,
+    ReturnedValue,
     DiscardedChange,
     LostRace,
     FanOut,
     Patch,
     Sleep,
-
-    /// <summary>It reads a step's change through another reference to an object that the step's result has replaced.</summary>
-    Alias,
     HashedLoop,
     IgnoredChange,
 }
@@ -28,12 +25,9 @@ public sealed record Part(Pattern Pattern, string Name, int Variant, bool IsPara
 {
     public const int Variants = 7;
 
-    /// <summary>The variant whose change a history cannot record.</summary>
-    public const int Unrecordable = 6;
-
     public static readonly string[] People = ["ann", "bob", "cy", "di", "ed", "flo", "gus", "hal"];
 
-    public bool MayPause => Pattern == Pattern.HashedLoop || (Pattern == Pattern.IgnoredChange && Variant == Unrecordable);
+    public bool MayPause => Pattern >= Pattern.HashedLoop;
 
     /// <summary>Every other program has one mistake, which is its last part or the one before.</summary>
     public static Part[] Generate(ulong seed)
@@ -44,12 +38,11 @@ public sealed record Part(Pattern Pattern, string Name, int Variant, bool IsPara
         return [.. patterns.Select((pattern, index) => new Part(pattern, $"part{index}", random.Next(Variants), random.Next(2) == 0))];
     }
 
-    /// <summary>Returns the only result with which the part may complete. An unrecorded change reaches the code only as a result.</summary>
+    /// <summary>Returns the only result with which the part may complete.</summary>
     public string Predict() => Pattern switch
     {
         Pattern.OrderedLoop or Pattern.HashedLoop or Pattern.FanOut => string.Join(' ', People.Select(person => $"{person}={person}")),
-        Pattern.ReplacedObject or Pattern.IgnoredChange => "4711",
-        Pattern.Alias => Variant == Unrecordable ? "0" : "4711",
+        Pattern.ReturnedValue or Pattern.IgnoredChange => "4711",
         Pattern.DiscardedChange => "0",
         _ => Name,
     };

@@ -10,7 +10,7 @@ namespace ActorCluster.Workflows.Tests.Patterns;
 /// <param name="Work">Takes the time of a step.</param>
 sealed record Surroundings(Witness Witness, IEqualityComparer<string> Hashes, bool IsDeployed, Func<Task> Work);
 
-[Workflow("patterns", StaysCanceled = true)]
+[Workflow("patterns")]
 public sealed class PatternWorkflow(Script script) : Scripted(script);
 
 /// <summary>Runs generated parts as one execution of a workflow.</summary>
@@ -93,29 +93,29 @@ sealed class PatternCode(WorkflowContext flow, Surroundings around)
 
     Task<string> ChangeAsync(Part part) => part.Variant switch
     {
-        0 => ChangeAsync(part, new Order(), order => order.Number = 4711, order => order.Number),
-        1 => ChangeAsync(part, new List<int>(), numbers => numbers.Insert(0, 4711), numbers => numbers.FirstOrDefault()),
-        2 => ChangeAsync(part, new Dictionary<string, int>(), byName => byName["a"] = 4711, byName => byName.GetValueOrDefault("a")),
-        3 => ChangeAsync(part, new Invoice([new()]), invoice => invoice.Orders[0].Number = 4711, invoice => invoice.Orders[0].Number),
-        4 => ChangeAsync(part, new DisposableOrder(), order => order.Number = 4711, order => order.Number),
-        Part.Unrecordable => ChangeAsync(part, new Queue<int>(), numbers => numbers.Enqueue(4711), numbers => numbers.FirstOrDefault()),
-        _ => ChangeAsync(part, new ActiveOrder(), order => order.Number = 4711, order => order.Number),
+        0 => ChangeAsync(part, () => new Order(), order => order.Number = 4711, order => order.Number),
+        1 => ChangeAsync(part, () => new List<int>(), all => all.Insert(0, 4711), all => all.FirstOrDefault()),
+        2 => ChangeAsync(part, () => new Dictionary<string, int>(), all => all["a"] = 4711, all => all.GetValueOrDefault("a")),
+        3 => ChangeAsync(part, () => new Invoice([new()]), one => one.Orders[0].Number = 4711, one => one.Orders[0].Number),
+        4 => ChangeAsync(part, () => new DisposableOrder(), order => order.Number = 4711, order => order.Number),
+        5 => ChangeAsync(part, () => new Queue<int>(), all => all.Enqueue(4711), all => all.FirstOrDefault()),
+        _ => ChangeAsync(part, () => new ActiveOrder(), order => order.Number = 4711, order => order.Number),
     };
 
-    async Task<string> ChangeAsync<T>(Part part, T value, Action<T> assignNumber, Func<T, int> numberOf)
+    async Task<string> ChangeAsync<T>(Part part, Func<T> create, Action<T> assignNumber, Func<T, int> numberOf)
     {
-        var (name, alias) = (part.Name, value);
+        var (name, value, returns) = (part.Name, create(), part.Pattern == Pattern.ReturnedValue);
         var options = new StepOptions { DiscardsChanges = part.Pattern == Pattern.DiscardedChange };
         var saved = await flow.Step($"{name}-save", SaveAsync, options);
-        if (part.Pattern is Pattern.ReplacedObject or Pattern.Alias) value = saved;
-        var shipped = part.Pattern == Pattern.Alias ? alias : value;
+        var shipped = returns ? saved : value;
         return await flow.Step($"{name}-ship", step => DoAsync(step, $"{name} ship", $"{numberOf(shipped)}"));
 
         async Task<T> SaveAsync(StepContext step)
         {
             await DoAsync(step, $"{name} save", "");
-            assignNumber(value);
-            return value;
+            var changed = returns ? create() : value;
+            assignNumber(changed);
+            return changed;
         }
     }
 

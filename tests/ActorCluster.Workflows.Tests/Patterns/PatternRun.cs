@@ -89,7 +89,7 @@ sealed class PatternRun(ulong seed)
     {
         var status = history.Info.Status;
 
-        // By default, an interrupted step can run with another item before the loop reaches the exchanged one. No item may get a second key.
+        // Without the strict setting, an interrupted step can run with another item. No item may get a second key.
         var mayReuseKey = !IsStrict && status != WorkflowStatus.Completed && Parts.Any(part => part.Pattern == Pattern.HashedLoop);
         var violation = _witness.Violations.Find(text => !mayReuseKey || !text.StartsWith("the effect of", StringComparison.Ordinal));
         Assert.True(violation is null, violation);

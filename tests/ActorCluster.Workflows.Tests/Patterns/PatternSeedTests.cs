@@ -11,7 +11,7 @@ namespace ActorCluster.Workflows.Tests.Patterns;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class PatternSeedTests
 {
-    public enum PlantedFault { ForgetsItems, ForgetsChanges, ForgetsCancellation, ForgetsStartedSteps }
+    public enum PlantedFault { ForgetsItems, ForgetsCancellation, ForgetsStartedSteps }
 
     static IEnumerable<ulong> Seeds => WorkflowSeedTests.SeedsOr(usual: 60, large: 3_000);
 
@@ -45,7 +45,6 @@ public sealed class PatternSeedTests
 
     [Theory]
     [InlineData(PlantedFault.ForgetsItems, "has changed from")]
-    [InlineData(PlantedFault.ForgetsChanges, "The result is wrong")]
     [InlineData(PlantedFault.ForgetsCancellation, "after the cancellation")]
     [InlineData(PlantedFault.ForgetsStartedSteps, "charge has changed from")]
     public void A_planted_fault_is_found(PlantedFault fault, string expected)
@@ -73,8 +72,6 @@ public sealed class PatternSeedTests
     {
         if (entry is not { Position: > 0, TimeMs: > 0 }) return null;
         if (fault == PlantedFault.ForgetsItems) entry.ItemHash = 0;
-        if (fault == PlantedFault.ForgetsChanges) entry.Changed.Clear();
-        if (fault == PlantedFault.ForgetsChanges) entry.Changes.Clear();
         if (fault == PlantedFault.ForgetsCancellation) entry.StaysCanceled = false;
         var beginsOldStep = entry.Type == Wire.EntryType.Scheduled && entry.Name.EndsWith("-old", StringComparison.Ordinal);
         if (fault == PlantedFault.ForgetsStartedSteps && beginsOldStep)

@@ -6,6 +6,9 @@ namespace ActorCluster.Workflows.Tests;
 /// <summary>Creates the services through which a test gives its node a setting and a log.</summary>
 static class NodeServices
 {
+    public static IServiceProvider Logging(LogLines warnings) =>
+        new ServiceCollection().AddLogging(logging => logging.SetMinimumLevel(LogLevel.Warning).AddProvider(warnings)).BuildServiceProvider();
+
     public static IServiceProvider Create(bool isStrict, LogLines? warnings = null)
     {
         var services = new ServiceCollection().Configure<ActorClusterOptions>(node => node.StrictWorkflows = isStrict);
