@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 /*record GetLines*/
 
-/*class CrmClient*/
+/*class ContactExport*/
 
 public interface ICards
 {
