@@ -5,13 +5,15 @@ namespace Programs.Libraries;
 [Workflow("anniversaries")]
 public sealed class Anniversaries(Approvals approvals) : Workflow<int, List<int>>
 {
+    /// <summary>The zone fills an internal cache whenever a step converts an instant.</summary>
+    [NonSerialized]
+    readonly DateTimeZone _zone = DateTimeZoneProviders.Tzdb["Europe/Berlin"];
+
     public override async Task<List<int>> RunAsync(WorkflowContext flow, int years)
     {
-        // The zone fills an internal cache whenever a step converts an instant.
-        var zone = DateTimeZoneProviders.Tzdb["Europe/Berlin"];
         var hours = new List<int>();
         foreach (var year in Enumerable.Range(2026, years))
-            hours.Add(await flow.Step("schedule", _ => Task.FromResult(Instant.FromUtc(year, 7, 1, 8, 0).InZone(zone).Hour)));
+            hours.Add(await flow.Step("schedule", _ => Task.FromResult(Instant.FromUtc(year, 7, 1, 8, 0).InZone(_zone).Hour)));
 
         await flow.WaitForApproval(approvals);
         return hours;

@@ -5,6 +5,7 @@ namespace Programs.Libraries;
 [Workflow("uploads")]
 public sealed class Uploads(Approvals approvals) : Workflow<int, int>
 {
+    [NonSerialized]
     readonly ResiliencePipeline _pipeline = new ResiliencePipelineBuilder()
         .AddRetry(new() { Delay = TimeSpan.Zero })
         .AddCircuitBreaker(new())

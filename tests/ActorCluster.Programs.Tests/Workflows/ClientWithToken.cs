@@ -17,6 +17,7 @@ public sealed class CrmClient
 [Workflow("crm-export")]
 public sealed class CrmExport(Approvals approvals) : Workflow<int, int>
 {
+    [NonSerialized]
     readonly CrmClient _client = new();
 
     public override async Task<int> RunAsync(WorkflowContext flow, int contacts)

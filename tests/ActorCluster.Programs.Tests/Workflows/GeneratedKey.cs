@@ -11,7 +11,7 @@ public sealed class Outbox(Approvals approvals) : Workflow<List<Mail>, string[]>
 {
     public override async Task<string[]> RunAsync(WorkflowContext flow, List<Mail> mails)
     {
-        foreach (var mail in mails) await flow.Step("save", _ => MailRepository.SaveAsync(mail));
+        foreach (var mail in mails) mail.Row = await flow.Step("save", _ => MailRepository.SaveAsync(new Mail { To = mail.To }));
         await flow.WaitForApproval(approvals);
         return await flow.Step("send", _ => Task.FromResult(mails.Select(mail => mail.To).ToArray()));
     }
@@ -20,10 +20,10 @@ public sealed class Outbox(Approvals approvals) : Workflow<List<Mail>, string[]>
 static class MailRepository
 {
     /// <summary>Sets the generated key on the entity, as Entity Framework Core does.</summary>
-    public static Task SaveAsync(Mail mail)
+    public static Task<int> SaveAsync(Mail mail)
     {
         mail.Row = 17;
-        return Task.CompletedTask;
+        return Task.FromResult(mail.Row);
     }
 }
 
