@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf.WellKnownTypes;
 
@@ -55,10 +56,20 @@ public sealed class OutlivingTaskTests : IDisposable
             async Task ChangeInTimerAsync()
             {
                 await test._meeting.Reached("continue");
-#pragma warning disable ACTOR055 // The test checks that this change is discarded.
-                await using var timer = new Timer(_ => test._meeting.Open($"changed to {++State.Value}"), null, 0, Timeout.Infinite);
-#pragma warning restore ACTOR055
-                await test._meeting.Reached("changed to 2");
+                await using var timer = new Timer(_ => Tick(), null, 0, Timeout.Infinite);
+                await test._meeting.Reached("ticked");
+
+                void Tick()
+                {
+                    try
+                    {
+                        State.Value++;
+                    }
+                    finally
+                    {
+                        test._meeting.Open("ticked");
+                    }
+                }
             }
 
             async Task SendLaterAsync()
@@ -109,6 +120,7 @@ public sealed class OutlivingTaskTests : IDisposable
     [InlineData("continuation")]
     [InlineData("task")]
     [InlineData("continue with")]
+    [InlineData("thread pool")]
     public async Task Using_State_after_the_turn_throws_and_is_logged(string where)
     {
         var kind = where.Replace(' ', '-');
@@ -117,17 +129,15 @@ public sealed class OutlivingTaskTests : IDisposable
         _meeting.Open("continue");
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => _task);
         Assert.Contains($"{kind}/x", error.Message, StringComparison.Ordinal);
-        await _log.FirstWithAsync($"{kind}/x", "State", where == "continuation" ? "ChangeLaterAsync" : "ChangeAfter");
+        await _log.FirstWithAsync($"{kind}/x", "State", where is "continuation" or "thread pool" ? "ChangeLaterAsync" : "ChangeAfter");
         Assert.Equal(1, await ValueAsync(cluster, kind));
     }
 
-    /// <summary>Such code is indistinguishable from the callback of a timer, which may read the committed state.</summary>
-    [Theory]
-    [InlineData("thread pool")]
-    [InlineData("no context")]
-    public async Task Changing_State_after_an_await_on_the_thread_pool_is_logged_and_never_committed(string where)
+    /// <summary>Such code is indistinguishable from a service that raises an event, which an exception could stop.</summary>
+    [Fact]
+    public async Task Changing_State_without_the_context_of_a_grain_is_logged_and_never_committed()
     {
-        var kind = where.Replace(' ', '-');
+        var (kind, where) = ("no-context", "no context");
         await using var cluster = await StartAsync(kind);
         await StartTaskAsync(cluster, kind, where);
         _meeting.Open("continue");
@@ -161,12 +171,13 @@ public sealed class OutlivingTaskTests : IDisposable
     }
 
     [Fact]
-    public async Task A_change_after_DeleteState_is_logged_as_discarded()
+    public async Task A_change_after_DeleteState_fails_its_call()
     {
         await using var cluster = await StartAsync("deletes");
         var grains = cluster.Nodes[0].Runtime.Grains;
         await grains.CallAsync<Empty>("deletes", "before", new Int32Value { Value = 0 }, TestCluster.Soon());
-        await grains.CallAsync<Empty>("deletes", "after", new Int32Value { Value = 7 }, TestCluster.Soon());
+        await Assert.ThrowsAsync<GrainCallException>(
+            () => grains.CallAsync<Empty>("deletes", "after", new Int32Value { Value = 7 }, TestCluster.Soon()));
         Assert.Contains("deletes/after", Assert.Single(_log.With("deletes/", "DeleteState")), StringComparison.Ordinal);
     }
 
@@ -196,11 +207,11 @@ public sealed class OutlivingTaskTests : IDisposable
     }
 
     [Fact]
-    public async Task A_change_in_OnDeactivateAsync_is_logged_as_discarded()
+    public async Task A_change_in_OnDeactivateAsync_is_logged_as_its_failure()
     {
         await using var cluster = await StartAsync("changes-at-end");
         await ValueAsync(cluster, "changes-at-end");
         await cluster.Nodes[0].Runtime.StopAsync();
-        await _log.FirstWithAsync("changes-at-end/x", "OnDeactivateAsync", "discarded");
+        await _log.FirstWithAsync("changes-at-end/x", "OnDeactivateAsync", "cannot store");
     }
 }

@@ -5,7 +5,8 @@ namespace Programs.Scenarios;
 
 sealed class JsonWithoutParameter : Scenario
 {
-    public override Task<string> RunAsync(Site site) => Task.FromResult($"{GrainFormat.ParseJson<Gift>("""{"Sku":"book"}""")}");
+    public override Task<string> RunAsync(Site site) =>
+        Task.FromResult(Record.Exception(() => GrainFormat.ParseJson<Gift>("""{"Sku":"book"}"""))?.Message ?? "accepted");
 
     public sealed record Gift(string Sku, bool IsWrapped);
 }

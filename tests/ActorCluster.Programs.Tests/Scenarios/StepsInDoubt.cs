@@ -30,10 +30,7 @@ public sealed class HelpedPayment(PaymentGateway gateway) : ApprovedWorkflow
     }
 }
 
-sealed class StrictHelperKeepsPayment : WorkflowScenario<HelpedPayment>
-{
-    protected override bool IsStrict => true;
-}
+sealed class HelperKeepsPayment : WorkflowScenario<HelpedPayment>;
 
 [Workflow("parallel-total")]
 public sealed class ParallelTotal : ApprovedWorkflow
@@ -55,7 +52,4 @@ public sealed class ParallelTotal : ApprovedWorkflow
     }
 }
 
-sealed class StrictParallelSteps : WorkflowScenario<ParallelTotal>
-{
-    protected override bool IsStrict => true;
-}
+sealed class ParallelStepsShareTotal : WorkflowScenario<ParallelTotal>;

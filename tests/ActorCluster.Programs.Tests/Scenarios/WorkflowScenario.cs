@@ -17,15 +17,12 @@ abstract class WorkflowScenario<TWorkflow> : SimulatedScenario where TWorkflow :
 {
     protected virtual int Input => 0;
 
-    /// <summary>Gets whether to set <c>StrictWorkflows</c> on the builds that have that setting.</summary>
-    protected virtual bool IsStrict => false;
-
     protected IWorkflowHandle<TWorkflow> Instance => Client.Workflow<TWorkflow>("a");
 
     protected override GrainKinds Register(GrainKinds kinds, TimeProvider time)
     {
         var services = new ServiceCollection();
-        services.Configure<ActorClusterOptions>(node => node.StrictWorkflows = IsStrict);
+        services.Configure<ActorClusterOptions>(_ => { });
         return kinds.AddWorkflows(new WorkflowOptions { ReplaysAfterEveryOperation = false }, services.BuildServiceProvider(), () => new TWorkflow());
     }
 
