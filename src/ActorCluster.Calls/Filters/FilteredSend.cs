@@ -17,26 +17,18 @@ readonly record struct FilteredSend(string Kind, string Identity, string Method,
     /// <summary>Gets whether sending it again has no second effect, or a harmless one.</summary>
     public bool MayResend { get; init; }
 
-    /// <summary>Returns what a further <c>next</c> awaits instead of sending the call again, or null if it may be sent.</summary>
-    public Task<TReply>? Resume<TReply>(Task<TReply> earlier)
+    /// <summary>Executes a further <c>next</c>. It joins the earlier one, and sends the call again only if that has had no effect.</summary>
+    public async Task<TReply> ResendAsync<TReply>(Task<TReply> earlier, Func<Task<TReply>> send)
     {
-        if (MayResend) return null;
-        if (!earlier.IsCompleted) return earlier;
-        if (earlier.IsCompletedSuccessfully) return earlier.Result is GrainReply { Failure.Outcome: OutcomeKind.NotExecuted } ? null : earlier;
+        if (MayResend) return await send();
+        await ((Task)earlier).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (earlier.Exception?.InnerException is not { } error)
+            return await earlier is var reply and not GrainReply { Failure.Outcome: OutcomeKind.NotExecuted } ? reply : await send();
+        if (RequestFailedException.Find(error) is not { Outcome: OutcomeKind.Unknown } first) return await send();
 
-        // A canceled task reveals its exception only to an awaiter.
-        try
-        {
-            earlier.GetAwaiter().GetResult();
-            return null;
-        }
-        catch (Exception e)
-        {
-            if (RequestFailedException.Find(e) is not { Outcome: OutcomeKind.Unknown } first) return null;
-            return Task.FromException<TReply>(ExceptionOf(Failures.Unknown(
-                first.Error,
-                $"a filter retried {Method} of {Kind}/{Identity}, which may have taken effect, so it was not sent again. Give the call an "
-                    + $"idempotency key with Once, or put [Repeatable] on the interface's method. The first failure was: {first.Message}")));
-        }
+        throw ExceptionOf(Failures.Unknown(
+            first.Error,
+            $"a filter retried {Method} of {Kind}/{Identity}, which may have taken effect, so it was not sent again. Give the call an "
+                + $"idempotency key with Once, or put [Repeatable] on the interface's method. The earlier failure was: {first.Message}"));
     }
 }

@@ -64,10 +64,12 @@ public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
                 return;
             }
 
-            var resumed = sent is null ? null : filtered.Resume(sent);
-            reply = await (resumed ?? (sent = send(call.Headers.Count == 0 ? null : envelope => envelope.Headers.Add(call.Headers))));
+            sent = sent is null ? SendAsync() : filtered.ResendAsync(sent, SendAsync);
+            reply = await sent;
             call.Reply = reply;
             ended = true;
         }
+
+        Task<TReply> SendAsync() => send(call.Headers.Count == 0 ? null : envelope => envelope.Headers.Add(call.Headers));
     }
 }

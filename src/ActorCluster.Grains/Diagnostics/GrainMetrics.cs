@@ -42,7 +42,7 @@ static class GrainMetrics
         "actorcluster.grains.nested.replayed", "{call}", "Calls of a handler that ran again which got their first reply, by the handler's `kind`");
 
     public static readonly Counter<long> Repeated = Meter.CreateCounter<long>(
-        "actorcluster.grains.nested.repeated", "{turn}", "Handlers that ran again and may have repeated an effect, by `kind` and `reason`");
+        "actorcluster.grains.nested.repeated", "{turn}", "Handlers that ran again and failed because their calls differed, by `kind` and `reason`");
 
     static readonly Counter<long> Attempts = Meter.CreateCounter<long>(
         "actorcluster.grains.transactions", "{attempt}", "Attempts of grain transactions, by `outcome`: committed, retried, failed or unknown");

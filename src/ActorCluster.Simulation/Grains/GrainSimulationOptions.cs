@@ -101,4 +101,7 @@ public sealed record GrainSimulationOptions
 
     /// <summary>Gets the limits and timeouts of grains.</summary>
     public GrainOptions Grains { get; init; } = new();
+
+    /// <summary>Returns these options with getters that run without a copy of the state, as they do in production.</summary>
+    internal GrainSimulationOptions WithTrustedGetters() => this with { Grains = Grains with { VerifiesGetters = false } };
 }

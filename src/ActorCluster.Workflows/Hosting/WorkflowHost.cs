@@ -53,7 +53,7 @@ sealed class WorkflowHost
         Options = options.Value.Checked();
         Services = services;
         var node = services.GetService<IOptions<ActorClusterOptions>>()?.Value;
-        StrictJson = node?.StrictJson ?? false;
+        StrictJson = node?.StrictJson ?? true;
         IsStrict = node?.StrictWorkflows ?? true;
         Runners = new Slots(Options.MaxRunners);
         Memory = new RunnerMemory(Options.MaxRunnerBytes);

@@ -135,7 +135,7 @@ public sealed class StateCostTests : RuleTest
     public StateCostTests(ITestOutputHelper output)
     {
         _output = output;
-        Options = Options with { Nodes = 1, Grains = Options.Grains with { VerifiesGetters = false } };
+        Options = Options.WithTrustedGetters() with { Nodes = 1 };
     }
 
     [Theory]

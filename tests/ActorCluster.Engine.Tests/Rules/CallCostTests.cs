@@ -64,7 +64,7 @@ public sealed class CallCostTests : RuleTest
     public CallCostTests(ITestOutputHelper output)
     {
         _output = output;
-        Options = Options with { Grains = Options.Grains with { VerifiesGetters = false } };
+        Options = Options.WithTrustedGetters();
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public sealed class GetterTests : RuleTest
     [InlineData(true)]
     public void A_getter_allocates_as_much_for_a_large_state_as_for_a_small_one(bool returnsObject)
     {
-        Options = Options with { Grains = Options.Grains with { VerifiesGetters = false } };
+        Options = Options.WithTrustedGetters();
         RunWithList(async () =>
         {
             var small = await AllocatedAsync(records: 30, returnsObject);
@@ -107,7 +107,7 @@ public sealed class GetterTests : RuleTest
     [Fact]
     public void The_change_of_a_filter_to_a_returned_part_of_the_state_is_stored()
     {
-        Options = Options with { Grains = Options.Grains with { VerifiesGetters = false } };
+        Options = Options.WithTrustedGetters();
         Run(kinds => kinds.Add<PriceListGrain>("pricelist").AddFilter(new Surcharge()), async () =>
         {
             await List.Fill(200);

@@ -26,6 +26,16 @@ public sealed class PlainOrderGrain : Grain<OrderState>, IPlainOrder
     /*new Entry*/
 }
 
+public interface IRefundingOrder : IGrain
+{
+    Task Pay(string account, long cents);
+}
+
+public sealed class RefundingOrderGrain : Grain<OrderState>, IRefundingOrder
+{
+    /*commits together with IsRefunded*/
+}
+
 public interface IPaymentService
 {
     Task ChargeAsync(long cents, string idempotencyKey, CancellationToken ct);

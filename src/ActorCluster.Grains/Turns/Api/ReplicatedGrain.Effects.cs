@@ -109,6 +109,7 @@ public abstract partial class ReplicatedGrain
     protected void RemindAt(string name, DateTimeOffset at, Func<IGrainCaller, Task> call) => RemindAt(name, at, CallRecorder.OfItself(this, call));
 
     /// <summary>Sets a reminder that repeats at a fixed period. It replaces any reminder with the same name.</summary>
+    /// <remarks>In <c>OnActivateAsync</c>, it does not postpone a reminder that has the same schedule.</remarks>
     /// <param name="name">The reminder's name within the grain.</param>
     /// <param name="period">The time between ticks. It must be at least <see cref="MinReminderPeriod"/>.</param>
     /// <param name="message">The message that the grain receives.</param>
@@ -178,7 +179,7 @@ public abstract partial class ReplicatedGrain
 
     /// <summary>
     /// Deletes the grain's state, collections and reminders when the turn commits. Messages that the turn sends are still delivered. The activation
-    /// then ends, and the next message finds the grain in its initial state.
+    /// then ends, and the next message finds the grain in its initial state. A turn fails if it changes the state or sets a reminder afterward.
     /// </summary>
     /// <exception cref="InvalidOperationException">The method is called outside a handler of this grain.</exception>
     protected void DeleteState()

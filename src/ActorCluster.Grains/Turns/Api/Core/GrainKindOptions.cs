@@ -88,8 +88,8 @@ public sealed record GrainKindOptions
     public bool UnsubscribeOnDelete { get; init; }
 
     /// <summary>
-    /// Gets a value that indicates whether a handler of this kind that runs again may repeat its grain calls and writes, with a warning, if it
-    /// differs from its first run. Otherwise, it fails as <c>Unknown</c>. Set it only if those calls are harmless when they take effect twice.
+    /// Gets a value that indicates whether all calls that the handlers of this kind make count as <c>[Repeatable]</c>. Set it only if those calls
+    /// and their writes are harmless when they take effect twice.
     /// </summary>
     public bool? AllowRepeatedCalls { get; init; }
 
