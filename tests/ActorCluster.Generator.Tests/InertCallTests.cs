@@ -40,6 +40,6 @@ public sealed class InertCallTests
             }
             """);
 
-        Assert.Contains(found, warning => warning.Id is "ACTOR061" or "ACTOR062" or "ACTOR067");
+        Assert.Contains(found, error => error.Id is "ACTOR061" or "ACTOR062" or "ACTOR067");
     }
 }

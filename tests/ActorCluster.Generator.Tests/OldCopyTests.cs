@@ -146,12 +146,40 @@ public sealed class OldCopyTests
     [InlineData("_tray.Put(State.Current);", "_tray.Finish();", "_tray")]
     [InlineData("_tracker.Track(State.Current);", "_tracker.FinishAll();", "_tracker")]
     [InlineData("_tracker.Last = State.Current;", "_tracker.Last.Count++;", "_tracker")]
-    [InlineData("_library.Put(id, Jobs[id]);", "_library.Get(id).Count++;", "_library")]
-    [InlineData("_library.Put(id, Jobs[id]);", "if (_library.TryGet(id, out var job)) job.Finish();", "_library")]
-    [InlineData("_library.Put(id, Jobs[id]);", "foreach (var job in _library.All) job.Finish();", "_library")]
-    [InlineData("await _library.PutAsync(id, Jobs[id]);", "(await _library.GetAsync(id)).Count++;", "_library")]
     public Task A_change_through_a_field_is_reported(string first, string second, string field) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(first, second), "ACTOR062", $"BoardGrain.{field} keeps a part of State");
+        MisuseBuild.AssertErrorAsync(GrainWith(first, second), "ACTOR062", $"BoardGrain.{field} keeps a part of State");
+
+    [Theory]
+    [InlineData("_library.Put(id, Jobs[id]);", "_library.Get(id).Count++;")]
+    [InlineData("_library.Put(id, Jobs[id]);", "if (_library.TryGet(id, out var job)) job.Finish();")]
+    [InlineData("_library.Put(id, Jobs[id]);", "foreach (var job in _library.All) job.Finish();")]
+    [InlineData("await _library.PutAsync(id, Jobs[id]);", "(await _library.GetAsync(id)).Count++;")]
+    [InlineData("_library.Put(id, Jobs[id]);", "_library.Get(id).Tags.Clear();")]
+    public Task A_change_to_what_may_be_a_clone_is_only_a_warning(string first, string second) =>
+        MisuseBuild.AssertWarningAsync(GrainWith(first, second), "ACTOR062", "BoardGrain._library keeps a part of State");
+
+    [Theory]
+    [InlineData("State.Watchers.Add(_watcher = watcher);", "_watcher.Hear(new());")]
+    [InlineData("_watcher = State.Watchers[0];", "_watcher.Hear(new()); if (_watcher == State.Watchers[0]) State.Watchers.Remove(_watcher);")]
+    [InlineData("var first = State.Watchers[0]; StartTimer(default, default, () => first.Hear(new()));", "")]
+    [InlineData("_note = State.Note;", "State.Watchers[0].Hear(_note);")]
+    [InlineData("_peer = State.Peer;", "await _peer.Tick(); if (_peer == State.Peer) _ticks = 0;")]
+    public async Task References_to_observers_and_grains_are_not_copies(string first, string second) => Assert.Empty(await MisuseBuild.RunAsync($$"""
+        public class Note { public int Reads; }
+        public interface IWatcher : IGrainObserver { void Hear(Note note); }
+        class Watcher : IWatcher { readonly List<Note> _heard = []; public void Hear(Note note) { note.Reads++; _heard.Add(note); } }
+        public interface IHerald : IGrain { Task Start(IWatcher watcher); Task Tick(); }
+        public class Audience { public List<IWatcher> Watchers = []; public IHerald Peer; public Note Note = new(); }
+        class HeraldGrain : Grain<Audience>, IHerald
+        {
+            IWatcher _watcher;
+            IHerald _peer;
+            Note _note;
+            int _ticks;
+            public async Task Start(IWatcher watcher) { {{first}} }
+            public async Task Tick() { _ticks++; {{second}} }
+        }
+        """));
 
     [Theory]
     [InlineData("_job = State.Current;", "Console.WriteLine(_job.Count + _job.Label);")]
@@ -182,7 +210,7 @@ public sealed class OldCopyTests
         Assert.Empty(await MisuseBuild.RunAsync(GrainWith(first, second)));
 
     [Fact]
-    public Task A_field_that_a_base_class_fills_on_activation_is_reported() => MisuseBuild.AssertWarningAsync(
+    public Task A_field_that_a_base_class_fills_on_activation_is_reported() => MisuseBuild.AssertErrorAsync(
         GrainWith("") + """
             abstract class CachingGrain : Grain<Board>
             {
@@ -207,7 +235,7 @@ public sealed class OldCopyTests
     [InlineData("_ = FinishLaterAsync(State.Current);")]
     [InlineData("FinishLater(Jobs[id]);")]
     public Task An_unawaited_method_that_changes_its_argument_after_an_await_is_reported(string call) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(call), "ACTOR061", "An argument of the unawaited method");
+        MisuseBuild.AssertErrorAsync(GrainWith(call), "ACTOR061", "An argument of the unawaited method");
 
     [Theory]
     [InlineData("await FinishLaterAsync(State.Current);")]
@@ -234,7 +262,7 @@ public sealed class OldCopyTests
     [InlineData("var job = State.Open[id]; Later(() => State.Open.RemoveAll(open => open == job));", "", "'job'")]
     [InlineData("_job = State.Current;", "if (ReferenceEquals(_job, State.Current)) State.Total++;", "BoardGrain._job")]
     public Task A_read_that_plain_code_would_answer_differently_is_reported(string first, string second, string holder) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(first, second), "ACTOR067", $"{holder} refers to a copy");
+        MisuseBuild.AssertErrorAsync(GrainWith(first, second), "ACTOR067", $"{holder} refers to a copy");
 
     [Theory]
     [InlineData("_job ??= State.Current; Console.WriteLine(_job.Count);", "State.Current.Finish();")]
@@ -252,7 +280,7 @@ public sealed class OldCopyTests
 
     [Fact]
     public Task A_protobuf_state_is_checked() =>
-        MisuseBuild.AssertWarningAsync(ProtobufGrainWith("State.Paths"), "ACTOR061", "'paths' refers to a part of State");
+        MisuseBuild.AssertErrorAsync(ProtobufGrainWith("State.Paths"), "ACTOR061", "'paths' refers to a part of State");
 
     [Theory]
     [InlineData("State.Clone().Paths")]
@@ -260,7 +288,7 @@ public sealed class OldCopyTests
     public async Task A_clone_of_a_protobuf_state_is_not_reported(string paths) => Assert.Empty(await MisuseBuild.RunAsync(ProtobufGrainWith(paths)));
 
     static Task AssertCapturedAsync(string body, string variable = "job") =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR061", $"'{variable}' refers to a part of State");
+        MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR061", $"'{variable}' refers to a part of State");
 
     static string ProtobufGrainWith(string paths) => $$"""
         class MaskGrain : ReplicatedGrain<Google.Protobuf.WellKnownTypes.FieldMask>

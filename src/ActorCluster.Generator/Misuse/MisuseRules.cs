@@ -40,18 +40,21 @@ static class MisuseRules
         "ACTOR055", "Background code changes the state",
         "This change to State fails or is lost, because the delegate of {0} can run after the turn has ended. {1}");
 
-    public static readonly DiagnosticDescriptor ChangeToCapturedCopy = Warning(
+    public static readonly DiagnosticDescriptor ChangeToCapturedCopy = Error(
         "ACTOR061", "A delegate changes a copy from an earlier turn",
         "{0} refers to a part of State or a value of a durable collection from an earlier turn, so this change is not stored. "
             + "Capture a key instead, and read the object again in the turn that changes it.");
 
-    public static readonly DiagnosticDescriptor ChangeToCopyInField = Warning(
+    public static readonly DiagnosticDescriptor ChangeToCopyInField = Error(
         "ACTOR062", "A copy from an earlier turn is changed through a field",
         "{0} keeps a part of State or a value of a durable collection from an earlier turn, so this change is not stored. "
             + "Read the object again in every call, for example through a property. If the grain stores the object again later, "
             + "mark the field [NonSerialized], which disables this check.");
 
-    public static readonly DiagnosticDescriptor ReadOfOldCopy = Warning(
+    /// <summary>A service of another project may return a clone of what it has got.</summary>
+    public static readonly DiagnosticDescriptor ChangeToResultOfService = ChangeToCopyInField.AsWarning();
+
+    public static readonly DiagnosticDescriptor ReadOfOldCopy = Error(
         "ACTOR067", "A copy from an earlier turn is read or compared",
         "{0} refers to a copy of stored data from an earlier turn. It does not show the changes of later turns, and is another object than "
             + "the stored one. Keep a key instead, and read the object again. If you want the earlier values, keep a clone.");

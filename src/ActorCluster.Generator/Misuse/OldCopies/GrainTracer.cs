@@ -88,8 +88,15 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, ProjectCode project) : 
             Inline(OverrideOf(method), Memory.Grain, [], site: null);
     }
 
-    /// <summary>A scalar cannot be an old copy.</summary>
-    protected override bool IsTraced(ITypeSymbol type) => !type.IsUnmanagedType && type.SpecialType != SpecialType.System_String;
+    /// <summary>A scalar cannot be an old copy. Neither can a reference to a grain or an observer, which holds only an address.</summary>
+    protected override bool IsTraced(ITypeSymbol type) =>
+        !type.IsUnmanagedType && type.SpecialType != SpecialType.System_String && !GrainSymbols.IsReference(type) && !IsObserver(type);
+
+    /// <summary>An observer runs outside the grain, on copies of the arguments.</summary>
+    protected override List<T> ImplementationsOf<T>(T member) => IsObserver(member.ContainingType) ? [member] : base.ImplementationsOf(member);
+
+    static bool IsObserver(ITypeSymbol type) =>
+        type.TypeKind == TypeKind.Interface && SymbolRules.IsAssignableTo(type, "ActorCluster.IGrainObserver");
 
     protected override void NoteChange(TracedValue changed, IOperation change, string member = TracedMemory.Element)
     {

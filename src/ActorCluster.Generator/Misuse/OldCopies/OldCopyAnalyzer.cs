@@ -17,8 +17,8 @@ public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
 
     internal OldCopyAnalyzer(Func<Compilation, ProjectCode> openProject) => _openProject = openProject;
 
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(MisuseRules.ChangeToCapturedCopy, MisuseRules.ChangeToCopyInField, MisuseRules.ReadOfOldCopy);
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
+        MisuseRules.ChangeToCapturedCopy, MisuseRules.ChangeToCopyInField, MisuseRules.ChangeToResultOfService, MisuseRules.ReadOfOldCopy);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -45,7 +45,12 @@ public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
 
         foreach (var change in lost.GroupBy(change => change.Site).Select(atSite => atSite.First()))
         {
-            var rule = change.Holder.IsField ? MisuseRules.ChangeToCopyInField : MisuseRules.ChangeToCapturedCopy;
+            var rule = change switch
+            {
+                { Holder.IsField: false } => MisuseRules.ChangeToCapturedCopy,
+                { Copy.MayBeClone: true } => MisuseRules.ChangeToResultOfService,
+                _ => MisuseRules.ChangeToCopyInField,
+            };
             context.ReportDiagnostic(Diagnostic.Create(rule, change.Site.GetLocation(), change.Holder.Name));
         }
 

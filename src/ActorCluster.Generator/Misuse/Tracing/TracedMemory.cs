@@ -234,6 +234,7 @@ sealed class TracedMemory
         {
             IsLoaded = owner.IsLoaded,
             IsOldCopy = owner.IsOldCopy,
+            MayBeClone = owner.MayBeClone,
             Place = owner.PlaceOf(name),
             UnstableInput = owner.UnstableInput,
         };
