@@ -24,7 +24,7 @@ public sealed class TopicCommandsTests
         Assert.Matches("topics_parked_keys.*kind=\"picky\".* 1\n", metrics.Write());
         await UntilAsync(() => cluster.Nodes[0].Warnings.Any(warning => warning.Contains("topic 'amounts'", StringComparison.Ordinal)));
 
-        await RunAsync(ActorCtl.Done, "retry", "amounts", "picky", "ann");
+        Assert.Contains("earlier effects may repeat", await RunAsync(ActorCtl.Done, "retry", "amounts", "picky", "ann"));
         await PickyGrain.UntilParkedAsync(grains);
         Assert.Contains("parked at position 1", await RunAsync(ActorCtl.Failed, "skip", "amounts", "picky", "ann", "2"));
         await RunAsync(ActorCtl.Done, "skip", "amounts", "picky", "ann", "1");

@@ -44,6 +44,7 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
 
         _isRepaired = true;
         await row.GetByText("Retry", new() { Exact = true }).ClickAsync();
+        await window.ShowsAsync("dialog", "earlier effects may repeat");
         await page.ClickAsync("dialog button");
         Assert.Equal(Markup, await _delivered.Task.WaitAsync(ProcessCluster.Patience));
         await window.ShowsAsync("#letters-summary", "1 dead letter ");

@@ -26,6 +26,10 @@ public sealed class DashboardTopicTests(LocalBrowser browser) : IClassFixture<Lo
         await window.ShowsAsync("#problems", "parked keys");
         await window.ShowsAsync("#topic", "The amount is negative.");
         await window.ExamineAsync("topics");
+        await window.Page.Locator("#topic").GetByText("Retry", new() { Exact = true }).ClickAsync();
+        await window.ShowsAsync("dialog", "earlier effects may repeat");
+        await window.Page.ClickAsync("dialog button.quiet");
+        await window.Page.WaitForFunctionAsync("() => !document.querySelector('dialog')");
         await ConfirmAsync(window, "Skip");
         await UntilAsync(async () => (await client.Grains.CallAsync<CounterValue>("picky", "ann", new CounterGet())).Value == 5);
         await ConfirmAsync(window, "Rewind");

@@ -30,7 +30,8 @@ sealed class DeadLetterCommands
             Command("list", "lists dead letters, oldest first for each sender", ListAsync, _kind, _after, _limit),
             show,
             Change(
-                "retry", "removes dead letters from the queue and delivers them again", "Retried", (letters, id, ct) => letters.RetryAsync(id, ct)),
+                "retry", "delivers dead letters again as new calls, so their handlers' earlier effects may repeat", "Retried",
+                (letters, id, ct) => letters.RetryAsync(id, ct), notice: "A retry is a new call, so the handler's earlier effects may repeat."),
             Change("discard", "deletes dead letters permanently", "Discarded", (letters, id, ct) => letters.DiscardAsync(id, ct)),
             Command("summary", "counts dead letters, and shows which deliveries are delayed and why", SummarizeAsync),
         };
@@ -60,7 +61,8 @@ sealed class DeadLetterCommands
     /// <summary>
     /// Creates a command that changes letters one by one, and prints each result immediately so that an interrupted run shows its progress.
     /// </summary>
-    Command Change(string name, string description, string done, Func<DeadLetterClient, string, CancellationToken, Task<bool>> change)
+    Command Change(
+        string name, string description, string done, Func<DeadLetterClient, string, CancellationToken, Task<bool>> change, string? notice = null)
     {
         var command = Command(name, description, RunAsync, _ids, _all, _kind);
         command.Validators.Add(result =>
@@ -77,6 +79,7 @@ sealed class DeadLetterCommands
         {
             var ids = parsed.GetValue(_all) ? await AllIdsAsync(letters, parsed.GetValue(_kind), ct) : [.. parsed.GetRequiredValue(_ids)];
             if (ids.Count == 0) await _ctl.Errors.WriteLineAsync("There are no dead letters.");
+            else if (notice is not null && !_ctl.IsJson(parsed)) await _ctl.Errors.WriteLineAsync(notice);
             var code = ActorCtl.Done;
             foreach (var id in ids)
             {

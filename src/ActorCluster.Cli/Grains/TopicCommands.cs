@@ -30,7 +30,8 @@ sealed class TopicCommands
             ctl.Command("list", "lists the names of the keyed topics", ListAsync),
             ctl.Command("show", "shows a topic's size, the lag of its subscriptions, and its parked keys", ShowAsync, _topic),
             Change(
-                "retry", "delivers the event that has parked a key again", "Retrying the event.",
+                "retry", "delivers the event that has parked a key again as a new call, so its handler's earlier effects may repeat",
+                "Retrying the event. This is a new call, so the handler's earlier effects may repeat.",
                 (topics, topic, kind, parsed, ct) => topics.RetryAsync(topic, kind, parsed.GetRequiredValue(_key), ct), _key),
             Change(
                 "skip", "continues after the event that has parked a key", "Skipped the event.",

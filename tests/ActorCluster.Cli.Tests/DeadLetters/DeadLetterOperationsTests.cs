@@ -39,6 +39,7 @@ public sealed class DeadLetterOperationsTests(MailCluster cluster) : IClassFixtu
         Assert.Equal(0, await cluster.DeliveredAsync("bob"));
         foreach (var verb in new[] { "retry", "discard", "show" })
             Assert.Equal((ActorCtl.Failed, true), await EndAsync("operator", "No dead letter has the id", verb, retried));
+        Assert.Equal((ActorCtl.Failed, true), await EndAsync("operator", "earlier effects may repeat", "retry", retried));
     }
 
     [Fact]

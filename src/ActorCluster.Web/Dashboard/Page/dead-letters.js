@@ -35,7 +35,8 @@ export class DeadLetters {
     { name: 'Last error', cell: letter => [truncate(letter.error), day(letter.lastFailedMs)], make: ([error, at]) => [error, h('small', {}, at)] },
     { name: 'Attempts', class: 'number', cell: letter => count(letter.attempts) },
     { name: 'Actions', class: 'actions', cell: letter => letter, make: letter => [
-      action('Retry', () => this.#change(`Deliver this to ${receiver(letter)} again?`, 'POST', `${letter.id}/retry`)),
+      action('Retry', () => this.#change(
+        `Deliver this to ${receiver(letter)} again? It is a new call, so the handler's earlier effects may repeat.`, 'POST', `${letter.id}/retry`)),
       action('Discard', () => this.#change(`Discard this dead letter for ${receiver(letter)}? It will never take effect.`, 'DELETE', letter.id)),
     ] },
   ]);

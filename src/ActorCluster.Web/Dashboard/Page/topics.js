@@ -62,7 +62,8 @@ export class Topics {
       ['Position', row => row.position, 'number'],
       ['Error', row => row.failure],
       ['Actions', row => [
-        action('Retry', () => this.#resume(status, row, `Deliver event ${row.position} to ${row.key} again?`)),
+        action('Retry', () => this.#resume(
+          status, row, `Deliver event ${row.position} to ${row.key} again? It is a new call, so the handler's earlier effects may repeat.`)),
         action('Skip', () => this.#resume(status, row, `Skip event ${row.position}? ${row.key} will not handle it.`, row.position)),
       ], 'actions'],
     ]);
