@@ -62,7 +62,7 @@ mirror:
   databaseSecretName: ""      # a Secret whose key "url" has a PostgreSQL URL or connection string
   credentialsSecretName: ""   # variables that can read backup.url; by default, backup.credentialsSecretName
   serviceAccountName: ""      # an existing account that can read backup.url; by default, the nodes'
-  args: []                    # further options of actorctl mirror, such as --typed-views (recommended) or --kind=order
+  args: []                    # further options of actorctl mirror, such as --kind=order
   memoryMiB: 512
   env: []                     # further variables, in Kubernetes' format
   volumes: []                 # for example, for the file of --descriptors

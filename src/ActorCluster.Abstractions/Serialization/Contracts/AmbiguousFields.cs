@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace ActorCluster.Serialization;
 
 /// <summary>
-/// Reports the fields that only the code of a property excludes. The compiler warns about them too (ACTOR012), but it sees neither the types of other
+/// Reports the fields that only the code of a property excludes. The compiler rejects them (ACTOR012), but it sees neither the types of other
 /// projects nor derived ones.
 /// </summary>
 static class AmbiguousFields

@@ -6,7 +6,7 @@ namespace ActorCluster.Serialization;
 
 /// <summary>
 /// Finds the instance fields that are not stored. A field is excluded by an attribute or by its type. Where only the code of a property links an
-/// attribute or a cache to a field, the compiler warns (ACTOR012), and code that is not recognized leaves the field stored.
+/// attribute or a cache to a field, the compiler reports an error (ACTOR012), and code that is not recognized leaves the field stored.
 /// </summary>
 static class ExcludedFields
 {
