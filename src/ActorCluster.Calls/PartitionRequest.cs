@@ -36,7 +36,7 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>Whether it changes nothing that an application can see, although it must go to the leader.</summary>
     internal bool OnlyReads { get; init; }
 
-    /// <summary>Whether it changes a key for good, unlike the requests of a lock or a lease, which end with their holder.</summary>
+    /// <summary>Whether it changes a key permanently, unlike the requests of a lock or a lease, which end with their holder.</summary>
     internal bool WritesKey { get; init; }
 
     /// <summary>The kind of the grain that it calls, or null if it is another request.</summary>

@@ -105,6 +105,7 @@ public sealed class NestedRecordsTests
         {
             records.Store(SessionOf(new NestedRequest(Request(request)) { Slot = request }), new CommandReply());
             Assert.InRange(records.Bytes, 1, CapacityKib * 1536);
+            if (request == 500) Assert.True(records.Find(Request(1)) is null && !IsForgotten(records, Request(1)), "Its slot is still kept.");
         }
 
         Assert.Null(records.Find(Request(1)));
@@ -119,7 +120,7 @@ public sealed class NestedRecordsTests
         for (ulong slot = 1; slot <= 500; slot++) _partition.Count("charge", SessionOf(InSlot(slot, run: 1)));
         var records = _partition.Machine.Nested;
         Assert.Null(records.Find(InSlot(1, run: 2)));
-        Assert.False(IsForgotten(records, InSlot(1, run: 2)));
+        Assert.True(IsForgotten(records, InSlot(501, run: 2)), "A snapshot does not show whether older slots have been dropped.");
         Assert.InRange(records.Bytes, CapacityKib * 1024, CapacityKib * 1536);
 
         Assert.True(_partition.Count("charge", SessionOf(InSlot(1, run: 2))).Failure.WouldRepeat);

@@ -34,6 +34,10 @@ static class CompilerNames
     /// <summary>Returns whether a field links a closure to that of an enclosing scope, or to <c>this</c>.</summary>
     public static bool IsScope(FieldInfo field) => field.Name == EnclosingInstance || field.Name.StartsWith("CS$<>", StringComparison.Ordinal);
 
+    /// <summary>Returns whether a field of an iterator holds the initial value of a parameter, or <c>this</c>.</summary>
+    public static bool IsIteratorArgument(FieldInfo field) =>
+        field.Name == EnclosingInstance || field.Name.StartsWith("<>3__", StringComparison.Ordinal);
+
     /// <summary>Returns the object that a closure has captured as <c>this</c>, or null.</summary>
     public static object? InstanceOf(object closure) => closure.GetType().GetField(EnclosingInstance)?.GetValue(closure);
 

@@ -100,7 +100,7 @@ public sealed record GrainOptions
     /// </summary>
     public bool CompleteCopyCheck { get; init; } = true;
 
-    /// <summary>Gets whether a getter that is known to only read gets a copy all the same, so that a wrong proof fails in tests.</summary>
+    /// <summary>Gets whether a getter that is known to only read still gets a copy, so that a wrong proof fails in tests.</summary>
     internal bool? VerifiesGetters { get; init; }
 
     /// <summary>Gets whether in-memory grains outlast a leader. A unit test turns it off, because there a new term stands for a lost node.</summary>

@@ -72,7 +72,7 @@ readonly record struct Fingerprint(ulong Data, ulong Handles, bool HasServices, 
         /// <summary>Enumerating a query could run a service, so its sources and its lambdas stand for it.</summary>
         static bool IsQuery(object value) => value is IEnumerable and IEnumerator;
 
-        static bool IsSource(FieldInfo field) => field.IsInitOnly || field.Name is ['<', '>', '3' or '4', ..];
+        static bool IsSource(FieldInfo field) => field.IsInitOnly || CompilerNames.IsIteratorArgument(field);
 
         static bool HasElements(object value) => DataShape.Of(value.GetType()).Kind is DataKind.Sequence or DataKind.Set
             ? value is not ValueType || !value.Equals(CodecCatalog.DefaultOf(value.GetType()))

@@ -47,12 +47,19 @@ public sealed class GeneratedValueTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_call_can_use_more_such_values_than_one_turn_can_store(bool isReadOnly)
+    public void A_call_that_uses_more_such_values_than_one_turn_can_store_fails_until_they_are_stored(bool isReadOnly)
     {
         using var test = GrainTest.Of<ExperimentGrain>();
         var grain = test.Experiment(test.Identity);
         Assert.Null(test.Start(() => grain.Enroll(5000)).Result);
-        Assert.Equal(5000, test.Run<string>(isReadOnly ? grain.ReadGroupsOfRows : grain.GroupsOfRows).Length);
+        Func<Task<string>> read = isReadOnly ? grain.ReadGroupsOfRows : grain.GroupsOfRows;
+
+        Assert.Contains("is still storing Row.Group", Assert.ThrowsAny<Exception>(() => test.Run(read)).Message, StringComparison.Ordinal);
+
+        var first = test.Run(read);
+        Assert.Equal(5000, first.Length);
+        test.Restart();
+        Assert.Equal(first, test.Run(read));
     }
 
     public sealed class Subject

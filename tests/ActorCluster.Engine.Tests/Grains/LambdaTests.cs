@@ -14,7 +14,6 @@ public sealed class LambdaTests : IDisposable
     [Theory]
     [InlineData("awaits each", 3)]
     [InlineData("awaits all", 2)]
-    [InlineData("awaits a result", 1)]
     public async Task Send_records_every_call_of_its_lambda(string how, int calls)
     {
         await _test.LambdaRelay("a").Act(how);
@@ -24,6 +23,7 @@ public sealed class LambdaTests : IDisposable
 
     [Theory]
     [InlineData("awaits a delay", "awaits something other than a grain call")]
+    [InlineData("awaits a result", "the code after that await would not run")]
     [InlineData("throws", "as planned")]
     [InlineData("reminds twice", "exactly one call")]
     [InlineData("reminds never", "finite delay")]

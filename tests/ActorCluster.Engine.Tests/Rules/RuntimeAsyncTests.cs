@@ -1,5 +1,4 @@
 using System.Reflection;
-using ActorCluster.Engine.Tests.CallModes;
 
 namespace ActorCluster.Engine.Tests.Rules;
 
@@ -27,15 +26,14 @@ public sealed class RuntimeAsyncTests : RuleTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_recorded_lambda_causes_a_warning_only_if_it_awaits_a_result(bool awaits)
+    public void A_recorded_lambda_fails_only_if_it_awaits_a_result(bool awaits)
     {
-        using var log = new ThreadLog();
-        using var routing = Proto.EngineLog.To(log);
         Func<IProbe, Task> call = awaits ? ReadTwiceAsync : probe => probe.Balance();
 
-        Run(() => Schedule(Trigger.Reminder, call));
+        var error = Record.Exception(() => Run(() => Schedule(Trigger.Reminder, call)));
 
-        Assert.Equal(awaits, log.Warnings.Exists(warning => warning.Contains("code after that await never runs", StringComparison.Ordinal)));
+        if (awaits) Assert.Contains("the code after that await would not run", error?.Message, StringComparison.Ordinal);
+        else Assert.Null(error);
     }
 
     static async Task ReadTwiceAsync(IProbe probe)

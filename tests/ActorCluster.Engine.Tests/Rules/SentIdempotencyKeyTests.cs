@@ -32,14 +32,14 @@ public sealed class SentIdempotencyKeyTests : RuleTest
     });
 
     [Fact]
-    public void During_an_upgrade_a_send_is_stored_without_its_key()
+    public void During_an_upgrade_a_send_with_a_key_is_rejected()
     {
         Options = Options with { Capability = 6 };
         Run(async () =>
         {
-            await Pay("ann", "invoice-1", 5);
-            await Pay("ann", "invoice-1", 5);
-            Assert.Equal(10, await Probe("shop").Balance());
+            var error = await Assert.ThrowsAsync<GrainCallException>(() => Pay("ann", "invoice-1", 5));
+            Assert.Contains("only after all members are upgraded", error.Message, StringComparison.Ordinal);
+            Assert.Equal(0, await Probe("shop").Balance());
         });
     }
 

@@ -41,7 +41,7 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     protected DurableQueue<T> GetQueue<T>(string name) => new(this, Declare<T>(name));
 
-    /// <summary>Returns the bytes that every turn reads for a value that was stored without a generated member, or null after logging.</summary>
+    /// <summary>Returns the bytes that every turn reads for a value that was stored without a generated member.</summary>
     internal ByteString CompleteValue(IncompleteRow row, ByteString generated, string member)
     {
         var values = LazyInitializer.EnsureInitialized(ref _generatedValues, () => new GeneratedValues(this));

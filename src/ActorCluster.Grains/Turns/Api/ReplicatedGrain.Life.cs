@@ -23,7 +23,7 @@ public abstract partial class ReplicatedGrain
     /// <summary>Whether its turns search for old copies of stored data.</summary>
     internal bool SearchesCopies { get; set; } = true;
 
-    /// <summary>Whether a getter that is known to only read gets a copy all the same.</summary>
+    /// <summary>Whether a getter that is known to only read still gets a copy.</summary>
     internal bool VerifiesGetters { get; set; }
 
     /// <summary>The services that it shares with other grains, or null if no container has created it.</summary>
