@@ -12,6 +12,9 @@ public enum PlantedFault
     RecordExpiresImmediately,
     NoSlot,
     RetryIsNewRun,
+    DeliveryForgetsLateCalls,
+    KeyedRunIsNotFound,
+    KeyedRunForgetsLateCalls,
 }
 
 static class PlantedFaults
@@ -23,12 +26,19 @@ static class PlantedFaults
     public static Action<LinkMessage, LinkMessage> TamperResponse(this PlantedFault fault) => (_, response) =>
     {
         if (fault == PlantedFault.RetryIsNewRun) response.GrainReply?.Failure?.StartsOver = true;
+        if (fault == PlantedFault.DeliveryForgetsLateCalls) response.GrainReply?.Failure?.LateCalls = ByteString.Empty;
     };
 
     static ByteString Plant(PlantedFault fault, ByteString bytes)
     {
         var command = PartitionCommand.Parser.ParseFrom(bytes);
         for (var i = 0; i < command.Shared.Count; i++) command.Shared[i] = Plant(fault, command.Shared[i]);
+        if (command.RecordRun is { } record)
+        {
+            if (fault == PlantedFault.KeyedRunIsNotFound) record.Id += record.Run.Name;
+            else if (fault == PlantedFault.KeyedRunForgetsLateCalls) record.Run.LateCalls = ByteString.Empty;
+        }
+
         foreach (var session in command.Calls.Select(call => call.Session).Append(command.Session))
         {
             if (session?.Nested is not { } nested) continue;

@@ -17,12 +17,12 @@ namespace ActorCluster.Processes.Tests.Fixture;
 sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProcess> nodes, TestNetwork? network, ITestOutputHelper output)
 {
     const string Replayed = "actorcluster_grains_nested_replayed_total";
-    const string Orders = $"kind=\"{Store.OrderKind}\"";
 
     /// <summary>How often a fault may miss the work in flight.</summary>
     const int MostAttempts = 8;
 
     readonly CheckoutLoad _load = new(client);
+    readonly RetriedCheckouts _retried = new(client);
     readonly PartitionChanges _changes = new(client, mostPartitions: 12, seed: 1);
     readonly Faults _faults = new(nodes, network);
 
@@ -45,11 +45,14 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
             await ReadyAsync();
             do
             {
+                // The short form omits the retries on application nodes, where they take half a minute.
+                if (checkouts is not null || Roles.Count() == 1) await RetryPhaseAsync();
                 await (checkouts is null ? KillPhaseAsync() : RunRoundAsync());
             }
             while (checkouts is not null && (_load.Results.Count < checkouts || !HasSplitAndMerged));
 
             await _load.VerifyAsync();
+            output.WriteLine($"Retried checkouts: {await _retried.VerifyAsync()}");
             CheckoutLoad.AssertNone("failures are unexpected", _unexpected);
         }
         catch
@@ -68,6 +71,21 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         !result.Basket.IsStable || result is { Basket.IsOffer: true, IsSent: false, Error.Cause: ErrorCode.Overloaded };
 
     Task KillPhaseAsync() => PhaseAsync("kills", () => HitEachRoleAsync(KillAsync), MayFailInFault);
+
+    /// <summary>Kills a node of each role while handlers throw, compensate and are retried.</summary>
+    async Task RetryPhaseAsync()
+    {
+        var watch = Stopwatch.StartNew();
+        await _retried.RunAsync(async () =>
+        {
+            foreach (var role in Roles)
+            {
+                await KillAsync(await BusiestAsync(role, MailedOrderGrain.KindName));
+                await _retried.ProgressAsync();
+            }
+        });
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"retries and kills: {watch.Elapsed.TotalSeconds:F1} s"));
+    }
 
     async Task RunRoundAsync()
     {
@@ -185,8 +203,9 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
     }
 
     /// <summary>Waits until some node has orders in flight, and returns the one with the most.</summary>
-    async Task<NodeProcess> BusiestAsync(IReadOnlyList<NodeProcess> role)
+    async Task<NodeProcess> BusiestAsync(IReadOnlyList<NodeProcess> role, string kind = Store.OrderKind)
     {
+        var orders = $"kind=\"{kind}\"";
         var (busiest, metrics) = (role[0], await NodeMetrics.ReadAsync(role));
         await UntilAsync(async () =>
         {
@@ -197,8 +216,8 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
 
             // Only members count calls. On an application node, each order that begins is a new activation.
             double OrdersAt(NodeProcess node) => node.Settings.Application is null
-                ? metrics.Of(node, "actorcluster_grains_calls", Orders)
-                : metrics.Of(node, "actorcluster_grains_activations", Orders) - earlier.Of(node, "actorcluster_grains_activations", Orders);
+                ? metrics.Of(node, "actorcluster_grains_calls", orders)
+                : metrics.Of(node, "actorcluster_grains_activations", orders) - earlier.Of(node, "actorcluster_grains_activations", orders);
         });
         return busiest;
     }

@@ -94,7 +94,7 @@ sealed class CheckoutLoad(ActorClusterClient client)
             foreach (var effect in await Store.ReadEffectsAsync(client, customer)) effects.Add(effect);
         });
         foreach (var reserved in await client.Stock(Store.Offer).History()) effects.Add(("Stock", reserved.Checkout));
-        await ReadDeadLettersAsync();
+        await ReadDeadLettersAsync(client, _deadLetters);
 
         var hops = effects.ToLookup(effect => effect.Checkout, effect => effect.Hop);
         var problems = from result in _results
@@ -110,6 +110,19 @@ sealed class CheckoutLoad(ActorClusterClient client)
     {
         var all = problems.ToList();
         Assert.True(all.Count == 0, $"{all.Count} {description}:\n{string.Join('\n', all.Take(20))}");
+    }
+
+    /// <summary>Adds the failure of each dead letter under the identity of its receiver.</summary>
+    public static async Task ReadDeadLettersAsync(ActorClusterClient client, ConcurrentDictionary<string, string> failures)
+    {
+        var after = "";
+        do
+        {
+            var page = await client.DeadLetters.ListAsync(after: after);
+            foreach (var letter in page.Letters) failures[letter.Identity] = letter.Failure.Message;
+            after = page.Next;
+        }
+        while (after.Length > 0);
     }
 
     public static string Summarize(IEnumerable<CheckoutResult> results) => string.Join(
@@ -164,18 +177,6 @@ sealed class CheckoutLoad(ActorClusterClient client)
     async Task WatchDeadLettersAsync(Task until)
     {
         using var timer = new PeriodicTimer(4 * PollInterval);
-        while (!until.IsCompleted && await timer.WaitForNextTickAsync()) await ReadDeadLettersAsync();
-    }
-
-    async Task ReadDeadLettersAsync()
-    {
-        var after = "";
-        do
-        {
-            var page = await client.DeadLetters.ListAsync(after: after);
-            foreach (var letter in page.Letters) _deadLetters[letter.Identity] = letter.Failure.Message;
-            after = page.Next;
-        }
-        while (after.Length > 0);
+        while (!until.IsCompleted && await timer.WaitForNextTickAsync()) await ReadDeadLettersAsync(client, _deadLetters);
     }
 }
