@@ -8,17 +8,18 @@ namespace ActorCluster.Raft.Storage;
 static class UnixFile
 {
     const int LockExclusiveAtOnce = 2 | 4; // LOCK_EX | LOCK_NB
+    const int Unlock = 8; // LOCK_UN
 
     /// <summary>EWOULDBLOCK.</summary>
     static int WouldBlock => OperatingSystem.IsMacOS() ? 35 : 11;
 
     /// <summary>
-    /// Locks a file, creating it if needed, until the handle is closed or the process ends. FileShare.None would do the same, but a .NET setting
+    /// Locks a file, creating it if needed, until the result is disposed or the process ends. FileShare.None would do the same, but a .NET setting
     /// (System.IO.DisableFileLocking) can disable it, and .NET ignores every flock error except EWOULDBLOCK.
     /// </summary>
     /// <exception cref="FileLockedException">The lock is already held.</exception>
     /// <exception cref="IOException">The file system cannot provide a lock, so other processes would not be excluded.</exception>
-    public static SafeFileHandle Lock(string path)
+    public static IDisposable Lock(string path)
     {
         // open(2) takes the mode as a variadic argument, which P/Invoke cannot pass on every architecture; creat(2) does not.
         if (!File.Exists(path)) Own(Creat(path, Convert.ToUInt32("666", 8)), "creat", path).Dispose();
@@ -26,7 +27,7 @@ static class UnixFile
         int error;
         do error = ErrorOf(Flock(handle, LockExclusiveAtOnce));
         while (error == Interrupted);
-        if (error == 0) return handle;
+        if (error == 0) return new FileLock(handle);
         handle.Dispose();
         throw error == WouldBlock ? new FileLockedException(path, Error("flock", path, error)) : Error("flock", path, error);
     }
@@ -54,4 +55,16 @@ static class UnixFile
 
     [DllImport("libc", EntryPoint = "posix_fallocate")]
     static extern int PosixFallocate(SafeFileHandle handle, long offset, long length);
+
+    sealed class FileLock(SafeFileHandle handle) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (handle.IsClosed) return;
+
+            // A child process that is starting has a copy of the descriptor, which would keep the lock. If this fails, closing still releases it.
+            _ = Flock(handle, Unlock);
+            handle.Dispose();
+        }
+    }
 }

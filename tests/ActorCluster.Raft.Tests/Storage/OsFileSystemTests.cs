@@ -24,6 +24,22 @@ public sealed class OsFileSystemTests : FileSystemContractTests, IDisposable
     }
 
     [Fact]
+    public async Task A_lock_is_free_at_once_while_the_process_starts_others()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var starts = Task.Run(() =>
+        {
+            for (var i = 0; i < 50; i++) System.Diagnostics.Process.Start("true").Dispose();
+        });
+        var error = Record.Exception(() =>
+        {
+            while (!starts.IsCompleted) _files.Lock(Path.Combine(_root, "lock")).Dispose();
+        });
+        await starts;
+        Assert.Null(error);
+    }
+
+    [Fact]
     public void Zeros_that_are_written_ahead_change_neither_content_nor_length()
     {
         var random = new Random(1);
