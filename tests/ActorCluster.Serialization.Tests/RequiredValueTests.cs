@@ -27,6 +27,14 @@ public sealed class RequiredValueTests
         Assert.Equal(0, GrainFormat.ParseJson<Settable>("{}", isStrict: false).Price);
     }
 
+    [Fact]
+    public void A_constructor_parameter_that_cannot_be_null_is_required()
+    {
+        Lacks<Label>("{}");
+        Lacks<List<Label>>("""[{"Note":"a"}]""");
+        Assert.Empty(GrainFormat.ParseJson<Label>("""{"Price":"free"}""").Tags);
+    }
+
     static void Lacks<T>(string json) => Assert.Contains(
         "Price is missing", Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<T>(json)).Message, StringComparison.Ordinal);
 
@@ -38,6 +46,11 @@ public sealed class RequiredValueTests
     sealed record Initialized(string Sku)
     {
         public decimal Price { get; init; }
+    }
+
+    sealed record Label(string Price, string? Note, List<string> Tags, string Unit = "")
+    {
+        public List<string> Tags { get; } = Tags ?? [];
     }
 
     struct Structure

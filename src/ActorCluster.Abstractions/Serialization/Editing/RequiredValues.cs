@@ -4,22 +4,26 @@ using System.Text.Json;
 
 namespace ActorCluster.Serialization;
 
-/// <summary>Finds the members of an object that the reader would silently set to zero, because neither the JSON nor the type has a value.</summary>
+/// <summary>Finds the members of an object that the reader would silently set to zero or null, because neither JSON nor type has a value.</summary>
 static class RequiredValues
 {
     public static IEnumerable<StoredMember> MissingIn(CodecCatalog catalog, JsonElement json, ObjectContract contract)
     {
         var parameters = ParametersOf(contract).Where(parameter => parameter.Member is not null).ToList();
-        var required = parameters.Where(parameter => !parameter.Info.IsOptional).Select(parameter => parameter.Member!).Where(IsMissing);
+        var required = parameters.Where(parameter => !parameter.Info.IsOptional).Select(parameter => parameter.Member!).Where(IsMissing).ToList();
         // Zero is the initial value of a state's property, and the application cannot change the declarations of a library.
         var hasDefaults = catalog.Purpose == Purpose.State || contract.IsOpaque || LibraryContracts.Covers(contract.Type);
         var assignable = hasDefaults ? [] : contract.Members.Except(parameters.Select(parameter => parameter.Member!)).Where(IsAssignable);
-        return required.Concat(LeftAtZero(catalog, json, contract, [.. assignable.Where(IsMissing)]));
+        var references = required.Where(
+            member => !hasDefaults && member is { Type.IsValueType: false, Nullability.ReadState: NullabilityState.NotNull });
+        var values = assignable.Where(member => IsValue(member) && IsMissing(member));
+        return required.Where(IsValue).Concat(LeftAtZero(catalog, json, contract, [.. values, .. references]));
 
-        bool IsMissing(StoredMember member) => member is { Type.IsValueType: true, OmitsDefault: false }
-            && Nullable.GetUnderlyingType(member.Type) is null && member.Source?.IsDefined(typeof(DefaultValueAttribute)) != true
+        bool IsMissing(StoredMember member) => !member.OmitsDefault && member.Source?.IsDefined(typeof(DefaultValueAttribute)) != true
             && !json.EnumerateObject().Any(property => Names(property, member, contract));
     }
+
+    static bool IsValue(StoredMember member) => member.Type.IsValueType && Nullable.GetUnderlyingType(member.Type) is null;
 
     static bool IsAssignable(StoredMember member) =>
         member is { IsStored: true, Source: PropertyInfo { SetMethod.IsPublic: true } or FieldInfo { IsPublic: true, IsInitOnly: false } };
