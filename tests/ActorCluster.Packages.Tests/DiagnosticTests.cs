@@ -8,8 +8,8 @@ public class DiagnosticTests(Installation installed)
 {
     [Theory]
     [InlineData("ACTOR012", """
-        public interface ITill : ActorCluster.IGrain { Task Put(Bill bill); }
-        public class Bill { string _number; public string Number => _number ??= $"{Guid.NewGuid()}"; }
+        public class Till : ActorCluster.Grains.Grain<Bill>;
+        public class Bill { string _number; internal string Number => _number ??= $"{Guid.NewGuid()}"; }
         """)]
     [InlineData("ACTOR070", """
         public class Till : ActorCluster.Grains.Grain<List<int>>

@@ -67,6 +67,9 @@ public sealed class AbsentNodeTests
 
     static async Task PutAsync(ClusterNode node, string key, int bytes)
     {
+        // Entries that still wait for a slow snapshot do reject writes.
+        await UntilAsync(() => StatusOf(node) is not { } status || status.LogBytes - status.KeptLogBytes < node.Memory.Logs.Limit * 3 / 4);
+
         // Zeros would be compressed away.
         var put = new KvPut { Key = key, Value = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(bytes)) };
         Assert.Null((await node.Kv.ExecuteAsync(key, new KvRequest { Put = put }, Soon)).Failure);

@@ -13,7 +13,7 @@ public sealed class ClaimTests
     public async Task AStrayNodeIsRejected_AlsoWhileTheOwnerHasNoNode(bool strayClaimsToo)
     {
         await using var cluster = await SplitCluster.StartAsync();
-        var owner = await cluster.AddAsync(options => options.ClaimsKinds = true);
+        var owner = await cluster.AddAsync();
         await UntilAsync(() => cluster.Catalog.Recorded.Count == 1);
         await owner.StopAsync();
 
@@ -30,11 +30,11 @@ public sealed class ClaimTests
     {
         await using var cluster = await SplitCluster.StartAsync();
         var storage = cluster.Storage.Nodes[0];
-        var stray = await cluster.AddAsync(options => options.Application = Stray, AddTally);
-        await cluster.AddAsync(kinds: AddTally);
+        var stray = await cluster.AddAsync(options => (options.Application, options.ClaimsKinds) = (Stray, false), AddTally);
+        await cluster.AddAsync(options => options.ClaimsKinds = false, AddTally);
         await UntilAsync(() => Warns(storage, "'tally' (shop, shop-staging)"));
 
-        var owner = await cluster.AddAsync(options => options.ClaimsKinds = true, AddTally);
+        var owner = await cluster.AddAsync(kinds: AddTally);
         await UntilAsync(() => Warns(stray, "has claimed the kind 'tally'") && !Warns(storage, "'tally'"));
         await Task.WhenAll(Enumerable.Range(0, 20).Select(number => owner.Grains.Tally($"t{number}").Add()));
         Assert.Equal(0, stray.Runtime.Activations);
@@ -45,7 +45,7 @@ public sealed class ClaimTests
     {
         await using var cluster = await SplitCluster.StartAsync();
         foreach (var name in (string[])["shop", "billing"])
-            await cluster.AddAsync(options => (options.Application, options.ClaimsKinds) = (name, true), kinds => kinds.Add<SharedLobby>("lobby"));
+            await cluster.AddAsync(options => options.Application = name, kinds => kinds.Add<SharedLobby>("lobby"));
 
         Assert.Null(cluster.Storage.Nodes[0].Deployment.ContestedKinds.Look(false));
     }

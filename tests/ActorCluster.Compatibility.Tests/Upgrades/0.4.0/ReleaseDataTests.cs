@@ -166,6 +166,13 @@ public abstract class ReleaseDataTests : IAsyncLifetime
         if (stage is Stage.Canceled or Stage.Terminated) await order.RestartAsync(nameof(OrderApproval));
         // It resumes automatically, because its code has changed.
         if (stage == Stage.Paused) await UntilAsync(() => order.GetInfoAsync(), info => info.Status != WorkflowStatus.Paused);
+        if (stage == Stage.Retrying)
+        {
+            // The step captures which build runs it. Histories record such values from 0.5.0 on, so its retry then waits for an operator.
+            var retried = await UntilAsync(() => order.GetInfoAsync(), info => info.Status is WorkflowStatus.Paused or WorkflowStatus.Completed);
+            if (retried.Status == WorkflowStatus.Paused) await order.ResumeAsync();
+        }
+
         var needsSignal = stage is Stage.ShortJournal or Stage.Waiting or Stage.Parent or Stage.Continued or Stage.Canceled or Stage.Terminated;
         if (needsSignal) await worker.SignalAsync(new OrderApproval("latecomer"));
 
