@@ -64,6 +64,9 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Gets whether another call of its run was in flight when it was made.</summary>
     public bool JoinsOthers { get; init; }
 
+    /// <summary>Gets whether it is made between the calls of one of the <see cref="CallPairs"/>, so that it must have no new effect.</summary>
+    public bool IsInsidePair { get; init; }
+
     /// <summary>Gets or sets its position among the calls that have ended with an effect, or null if it is not one of them.</summary>
     public int? WriteNumber { get; set; }
 

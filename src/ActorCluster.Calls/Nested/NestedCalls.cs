@@ -18,6 +18,9 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>The number of calls of one run that get an ID.</summary>
     public const int MaxCalls = 65_536;
 
+    /// <summary>A retry window that is longer than any record lasts, so that a request without a first reply fails if it writes.</summary>
+    const uint NoNewEffect = uint.MaxValue;
+
     static readonly NestedReport NoReport = new();
 
     readonly List<NestedCall> _calls = [];
@@ -30,6 +33,9 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>What the next request follows.</summary>
     ByteString _unrecorded = origin.Follows;
     HashSet<string>? _locks;
+
+    /// <summary>The second calls of the <see cref="CallPairs"/> whose first calls have been replayed.</summary>
+    HashSet<ulong>? _openPairs;
     int _writes;
     uint _joinedDepth;
     uint _unidentified;
@@ -62,6 +68,12 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Gets whether the handler or its kind declares that running twice is harmless, which includes all its calls.</summary>
     public bool IsRepeatable { get; init; }
 
+    /// <summary>Gets whether the cluster's capability level lets the retry of a handler that has thrown continue its run.</summary>
+    public bool ContinuesRuns { get; init; }
+
+    /// <summary>Gets the ID of the call that the handler serves.</summary>
+    public ulong Parent => origin.ParentLow;
+
     /// <summary>Gets the record of a call with an idempotency key, or null.</summary>
     public IRunRecord? Record { get; init; }
 
@@ -91,6 +103,9 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
             if (_calls.Count == MaxCalls) return null;
             var (request, occurrence, position) = _ids.Assign(origin, hashes, batch);
             request.Follows = _unrecorded;
+            _openPairs?.Remove(request.Request);
+            var isInsidePair = _openPairs is { Count: > 0 } && request.Slot != 0;
+            if (isInsidePair) request.RetryWindowMs = NoNewEffect;
             if (_reads.TryGetValue(hashes.Target, out var read)) read.AddTo(request);
             var call = new NestedCall(this, request, hashes.Content, occurrence, _writes)
             {
@@ -101,6 +116,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
                 IsRepeatable = IsRepeatable || timing.IsRepeatable,
                 IsAtMostOnce = timing.IsAtMostOnce,
                 JoinsOthers = HasActiveCalls,
+                IsInsidePair = isInsidePair,
             };
             _calls.Add(call);
             _ids.Add(call);
@@ -120,17 +136,14 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         lock (_calls) return _locks?.Contains(key) == true;
     }
 
-    /// <summary>
-    /// Returns what a request without an ID must carry, such as the pull of a stream, or null if no earlier run can have made it. Its window is
-    /// longer than any record lasts, so it fails if it writes.
-    /// </summary>
+    /// <summary>Returns what a request without an ID must carry, such as the pull of a stream, or null if no earlier run can have made it.</summary>
     public NestedRequest? GuardUnidentified() => origin.RetryWindowMs == 0 || IsRepeatable ? null : new NestedRequest
     {
         ParentHigh = origin.ParentHigh,
         ParentLow = origin.Run,
         Request = Interlocked.Increment(ref _unidentified),
         Run = origin.Run,
-        RetryWindowMs = uint.MaxValue,
+        RetryWindowMs = NoNewEffect,
     };
 
     /// <summary>Waits until a request may be sent, and returns null, or the failure that it gets instead.</summary>
@@ -154,11 +167,20 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         if (!HasSlots) return;
         lock (_calls)
         {
-            var firstLateCall = HandlerRetries.FirstLateCall(_calls, _firstSetback, hasCaller: chainLength > 0);
-            var lateCalls = HandlerRetries.LateCallsOf(_calls, firstLateCall, origin.ParentLow, LateCalls);
-            ofHandler.LateCalls = lateCalls.Aggregate(ByteString.Empty, (list, late) => late.AppendTo(list));
+            ofHandler.LateCalls = ListLateCalls();
             ofHandler.ContinuesRun = _firstSetback is not null;
             ofHandler.HasRemadeCalls = _calls.Exists(HandlerRetries.MayHaveEffect) && CheckLateCalls() is null;
+        }
+    }
+
+    /// <summary>Returns what a retry is compared with, if the run ends now without a record.</summary>
+    public ByteString ListLateCalls()
+    {
+        lock (_calls)
+        {
+            var firstLateCall = HandlerRetries.FirstLateCall(_calls, _firstSetback, hasCaller: chainLength > 0, LateCalls);
+            var lateCalls = HandlerRetries.LateCallsOf(_calls, firstLateCall, origin.ParentLow, LateCalls, listsMore: ContinuesRuns && !IsRepeatable);
+            return lateCalls.Aggregate(ByteString.Empty, (list, late) => late.AppendTo(list));
         }
     }
 
@@ -188,7 +210,8 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     }
 
     /// <summary>Returns what the handler's own caller must know about the calls so far.</summary>
-    public NestedReport Summarize()
+    /// <param name="isRecorded">Whether the handler has committed a change, so that its caller's retry does not run it again.</param>
+    public NestedReport Summarize(bool isRecorded)
     {
         var summary = new NestedReport();
         lock (_calls)
@@ -197,6 +220,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
             summary.JoinedDepth = _joinedDepth;
             summary.IsAtMostOnce = HasAtMostOnceEffect;
             if (_hasMetEarlierRun) RunComparison.ReportReplays(_calls, summary);
+            if (ContinuesRuns && !isRecorded && !IsRepeatable && _calls.Exists(HandlerRetries.MayHaveEffect)) summary.LateCalls = ListLateCalls();
             return summary;
         }
     }
@@ -225,6 +249,12 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
 
         // The failure of a handler further down already names the call.
         if (CallPath.IsRejection(rejection)) failure.Message = $"{name} {rejection.Message}";
+        if (call.IsInsidePair && rejection.EarlierCall.IsEmpty)
+        {
+            failure.Message = $"{name} was rejected, because a failed run may have undone a call before it, as a refund or the release of a lock "
+                + "does. Compensate without throwing, or put [Repeatable] on the handler's method if it may start over";
+        }
+
         if (call.IsAwaited) _divergence ??= failure;
         return new GrainReply { Failure = failure };
     }
@@ -244,6 +274,8 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
             var isSetback = reply.Failure is not null && HandlerRetries.IsSetback(reply.Failure);
             if (isSetback) _firstSetback ??= _calls.Count;
             if (report.Wrote) call.WriteNumber = _writes++;
+            if (report.WasReplayed && !LateCalls.IsEmpty && _calls[^1] == call)
+                (_openPairs ??= []).UnionWith(CallPairs.SecondCallsOf(call, LateCalls));
             _hasMetEarlierRun |= report.WasReplayed || report.EarlierMethods.Count > 0;
             if (report.JoinedDepth > 0 && report.JoinedDepth <= chainLength && (_joinedDepth == 0 || report.JoinedDepth < _joinedDepth))
                 _joinedDepth = report.JoinedDepth;

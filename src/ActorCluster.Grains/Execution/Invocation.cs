@@ -269,7 +269,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     /// <summary>Returns what the calling handler must know about this call and those below it, or null if there is nothing.</summary>
     public NestedReport? ReportToCaller()
     {
-        var report = HasChain ? _turn?.Nested?.Summarize() : null;
+        var report = HasChain ? _turn?.Nested?.Summarize(isRecorded: Result is { ChangesSomething: true }) : null;
         if (JoinedDepth == 0) return report;
         report ??= new NestedReport();
         report.JoinedDepth = report.JoinedDepth == 0 ? JoinedDepth : Math.Min(report.JoinedDepth, JoinedDepth);

@@ -16,6 +16,7 @@ readonly struct Replies(CallDispatcher calls)
         call.TryDrop();
         var response = call.WithAccurateOutcome(
             replacement ?? CallResponse.Of(call.Result ?? throw new InvalidOperationException($"{call.Method} has no result.")));
+        response = KeepLateCalls(call, response);
         if (response.Reply.Failure is { } failure && DeliveryFailures.Restrict(call, failure) is { } restricted)
             response = CallResponse.Of(restricted);
         Record(call, response.Reply.Failure);
@@ -76,6 +77,26 @@ readonly struct Replies(CallDispatcher calls)
 
     public Failure TurnEnded() =>
         Failures.NotExecuted(ErrorCode.TurnEnded, $"the turn of {Activation.Kind}/{Activation.Identity} that waited for this call has ended");
+
+    /// <summary>Passes the late calls of a failed run on to its retry, even if its handler has not ended or this reply gets lost.</summary>
+    static CallResponse KeepLateCalls(Invocation call, CallResponse response)
+    {
+        if (response.Reply.Failure is not { } failure || call is not { IsPrepared: true, Turn.Nested: { ContinuesRuns: true } run }) return response;
+
+        // After a transient failure, the caller's next attempt may already be running elsewhere.
+        if (call.Outcome is null && !Failures.IsTransient(failure.Code) && run.ListLateCalls() is { IsEmpty: false } lateCalls)
+        {
+            failure = new Failure(failure) { LateCalls = lateCalls };
+            response = response with { Reply = new(response.Reply) { Failure = failure } };
+
+            // The activation may be ending, so nothing can wait. The partition gets this request before the caller gets its reply.
+            _ = run.Record?.EndAsync(lateCalls);
+        }
+
+        if (call.Request.Origin.IsDelivery() && !failure.LateCalls.IsEmpty)
+            call.Turn.Grain.FailedRuns = call.Turn.Grain.FailedRuns.With(run.Parent, failure.LateCalls);
+        return response;
+    }
 
     void Record(Invocation call, Failure? failure)
     {

@@ -224,10 +224,12 @@ public sealed class Turn : ICallingTurn
         var call = _request.Call!;
         var isRepeatable = _request.Handler.Traits.IsRepeatable || (Grain.Options.AllowRepeatedCalls ?? Grain.Scope.AllowsRepeatedCalls);
         var isKeyed = _request.Origin == CallOrigin.KeyedCall && !isRepeatable && Grain.Scope.Level() >= Capabilities.ContinuedRuns;
+        var known = call.KeyedRun?.LateCalls ?? Grain.FailedRuns.LateCallsOf(origin.ParentLow);
         var calls = new NestedCalls(origin, call.Chain.Count)
         {
-            LateCalls = call.KeyedRun is { } run ? ByteString.CopyFrom([.. run.LateCalls, .. call.LateCalls]) : call.LateCalls,
+            LateCalls = known is null ? call.LateCalls : ByteString.CopyFrom([.. known, .. call.LateCalls]),
             IsRepeatable = isRepeatable,
+            ContinuesRuns = Grain.Scope.Level() >= Capabilities.ContinuedRuns,
             Record = isKeyed && Grain.Client is { } client
                 ? new KeyedRunRecord(Grain, client.Caller, call.Session, TurnIds.KeyedRunOf(this, call, origin))
                 : null,

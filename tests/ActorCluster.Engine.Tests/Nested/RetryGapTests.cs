@@ -6,7 +6,10 @@ namespace ActorCluster.Engine.Tests.Nested;
 /// <summary>Guarantee G12: a retry neither pays again nor completes after a refund, however the earlier run has failed.</summary>
 public sealed class RetryGapTests : FailoverTest
 {
+    const int BeyondEveryTimeoutMs = 330_000;
+
     int _runs;
+    bool _hasSlowRun;
 
     IProbe Keyed => Client.Once("order-17").Probe("a");
 
@@ -14,24 +17,24 @@ public sealed class RetryGapTests : FailoverTest
     [InlineData(RetriedBy.Outbox)]
     [InlineData(RetriedBy.Reminder)]
     [InlineData(RetriedBy.Caller)]
-    public void A_run_that_refunds_and_then_times_out(RetriedBy retrier) => Run(() => AssertPaidIfCompleteAsync(retrier, async me =>
+    public void A_run_that_refunds_and_then_times_out(RetriedBy retrier) => RunSlow(() => AssertPaidIfCompleteAsync(retrier, async me =>
     {
         await me.Probe("bank").Add(5);
         if (++_runs > 1) return;
         await me.Probe("refunds").Add(5);
-        await me.Delay(60_000);
+        await me.Delay(BeyondEveryTimeoutMs);
     }));
 
     [Theory]
     [InlineData(RetriedBy.Outbox)]
     [InlineData(RetriedBy.Reminder)]
     [InlineData(RetriedBy.Caller)]
-    public void A_run_that_refunds_because_it_has_timed_out(RetriedBy retrier) => Run(() => AssertPaidIfCompleteAsync(retrier, async me =>
+    public void A_run_that_refunds_because_it_has_timed_out(RetriedBy retrier) => RunSlow(() => AssertPaidIfCompleteAsync(retrier, async me =>
     {
         await me.Probe("bank").Add(5);
         try
         {
-            if (++_runs == 1) await me.Delay(60_000, Turn.Current!.Deadline);
+            if (++_runs == 1) await me.Delay(BeyondEveryTimeoutMs, Turn.Current!.Deadline);
         }
         catch (OperationCanceledException)
         {
@@ -43,9 +46,9 @@ public sealed class RetryGapTests : FailoverTest
     [Theory]
     [InlineData(RetriedBy.Outbox)]
     [InlineData(RetriedBy.Caller)]
-    public void A_run_that_pays_after_it_has_timed_out(RetriedBy retrier) => Run(() => AssertPaidIfCompleteAsync(retrier, async me =>
+    public void A_run_that_pays_after_it_has_timed_out(RetriedBy retrier) => RunSlow(() => AssertPaidIfCompleteAsync(retrier, async me =>
     {
-        if (++_runs == 1) await me.Delay(45_000);
+        if (++_runs == 1) await me.Delay(BeyondEveryTimeoutMs);
         await me.Probe("bank").Add(5);
     }));
 
@@ -98,14 +101,18 @@ public sealed class RetryGapTests : FailoverTest
         if (_runs == 1) throw new TimeoutException();
     }));
 
-    [Theory]
-    [InlineData(RetriedBy.Outbox)]
-    [InlineData(RetriedBy.Caller)]
-    public void A_retry_that_pays_at_another_grain(RetriedBy retrier) => Run(() => AssertPaidIfCompleteAsync(retrier, async me =>
+    /// <summary>Until the retry ends, its call could be that of a branch which the first run has not reached.</summary>
+    [Fact]
+    public void A_retry_that_has_paid_at_another_grain_fails() => Run(async () =>
     {
-        await me.Probe(++_runs == 1 ? "bank" : "other bank").Add(5);
-        if (_runs == 1) throw new TimeoutException();
-    }));
+        var pay = Script(async me =>
+        {
+            await me.Probe(++_runs == 1 ? "bank" : "other bank").Add(5);
+            if (_runs == 1) throw new TimeoutException();
+        });
+        await Assert.ThrowsAnyAsync<Exception>(() => Keyed.Plain(pay));
+        await AssertUnknownAsync("at another grain, so it took effect twice", Keyed.Plain(pay));
+    });
 
     [Theory]
     [InlineData(nameof(IProbe.Plain))]
@@ -161,6 +168,13 @@ public sealed class RetryGapTests : FailoverTest
         });
     }
 
+    void RunSlow(Func<Task> scenario)
+    {
+        _hasSlowRun = true;
+        Options = Options with { Nodes = 1, Partitions = 1, Limit = TimeSpan.FromHours(1) };
+        Run(scenario);
+    }
+
     async Task PayAndRefundOnceAsync(ProbeGrain me)
     {
         await me.Probe("bank").Add(5);
@@ -190,9 +204,9 @@ public sealed class RetryGapTests : FailoverTest
 
     async Task AssertPaidIfCompleteAsync()
     {
-        await Delay(70_000);
+        await Delay(_hasSlowRun ? BeyondEveryTimeoutMs + 70_000 : 70_000);
         var completed = await SettledAsync("a");
-        var (paid, refunded) = (await Probe("bank").Balance() + await Probe("other bank").Balance(), await Probe("refunds").Balance());
+        var (paid, refunded) = (await Probe("bank").Balance(), await Probe("refunds").Balance());
         var isRight = paid - refunded == 5 || (paid == refunded && completed == 0);
         Assert.True(isRight, $"It has completed {completed} times, paid {paid} and refunded {refunded}.");
     }

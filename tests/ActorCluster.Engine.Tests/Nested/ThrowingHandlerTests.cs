@@ -55,12 +55,76 @@ public sealed class ThrowingHandlerTests : FailoverTest
         Assert.Contains("may have undone", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
     });
 
+    [Theory]
+    [InlineData(Trigger.Send, true, false)]
+    [InlineData(Trigger.Send, false, false)]
+    [InlineData(Trigger.Reminder, true, false)]
+    [InlineData(Trigger.Send, true, true)]
+    public void A_retry_has_no_effect_under_a_lock_or_a_payment_that_was_given_back(Trigger trigger, bool alwaysReleases, bool isForwarded) =>
+        Run(async () =>
+        {
+            var release = Script(gate => gate.State.Cents--);
+            var work = Script(async me =>
+            {
+                await me.Probe("gate").Add(1);
+                try
+                {
+                    if (++_mails == 1) throw new TimeoutException();
+                    await me.Probe("parcels").Add(1);
+                }
+                finally
+                {
+                    if (alwaysReleases || _mails == 1) await me.Probe("gate").Plain(release);
+                }
+            });
+            var handle = isForwarded ? Script(me => me.Probe("middle").Plain(work)) : work;
+            await Schedule(trigger, a => a.Plain(handle));
+            Assert.Equal((0, 0), (await SettledAsync("parcels"), await Probe("gate").Balance()));
+            Assert.Contains("may have undone", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void A_retry_continues_after_a_lock_whose_work_was_complete() => Run(async () =>
+    {
+        var release = Script(gate => gate.State.Cents--);
+        var work = Script(async me =>
+        {
+            await me.Probe("gate").Add(1);
+            await me.Probe("parcels").Add(1);
+            await me.Probe("gate").Plain(release);
+            if (++_mails == 1) throw new TimeoutException();
+            await me.Probe("parcels").Add(10);
+        });
+        await Schedule(Trigger.Send, a => a.Plain(work));
+        Assert.Equal((11, 0, 0), (await SettledAsync("parcels"), await Probe("gate").Balance(), Cluster.DeadLetters.Count));
+    });
+
+    [Fact]
+    public void A_retry_completes_the_branch_that_has_failed() => Run(async () =>
+    {
+        var confirm = Script(shop => shop.State.Cents += 10);
+        var order = Script(me => Task.WhenAll(Enumerable.Range(0, 3).Select(async shop =>
+        {
+            if (shop == 1 && ++_mails == 1) throw new TimeoutException();
+            await me.Probe($"shop{shop}").Add(1);
+            await me.Probe($"shop{shop}").Plain(confirm);
+        })));
+        await Schedule(Trigger.Send, a => a.Plain(order));
+        Assert.Equal((11, 11, 0), (await SettledAsync("shop1"), await Probe("shop2").Balance(), Cluster.DeadLetters.Count));
+    });
+
     [Fact]
     public void A_handler_whose_only_effect_was_to_report_its_failure_completes() => Run(async () =>
     {
+        var report = Script(log => log.State.Cents++);
         var handle = Script(async me =>
         {
-            await MailOrRefundAsync(me);
+            if (++_mails <= 3)
+            {
+                await me.Probe("log").Plain(report);
+                throw new TimeoutException();
+            }
+
             await me.Probe("bank").Add(5);
         });
         await Schedule(Trigger.Send, a => a.Plain(handle));

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Actors;
+
 namespace ActorCluster.Engine.Tests.Rules;
 
 /// <summary>A sent call keeps its idempotency key.</summary>

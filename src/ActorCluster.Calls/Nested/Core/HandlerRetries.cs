@@ -12,6 +12,7 @@ static class HandlerRetries
     /// <summary>The number of late calls that a retry is compared with. The last ones are kept, because a compensation comes last.</summary>
     const int MaxLateCalls = 64;
 
+    const int MaxPairs = 8;
     const int MinPauseMs = 20;
     const int MaxPauseMs = 500;
     const int LongestWaitMs = 10_000;
@@ -36,18 +37,27 @@ static class HandlerRetries
     }
 
     /// <summary>
-    /// Returns the position of the first late call of a failed handler. Its first effect cannot have undone another one, unless its caller has made
-    /// that one, or a setback has hidden it.
+    /// Returns the position of the first late call of a failed handler. Its first effect cannot have undone another one, unless its caller or an
+    /// earlier run has made that one, or a setback has hidden it.
     /// </summary>
-    public static int FirstLateCall(List<NestedCall> calls, int? firstSetback, bool hasCaller) =>
-        hasCaller ? 0 : Math.Min(calls.FindIndex(MayHaveEffect) + 1, firstSetback ?? int.MaxValue);
-
-    /// <summary>Returns the late calls that a retry must repeat: those of earlier runs, of callees, and of this run from a position on.</summary>
-    public static IEnumerable<LateCall> LateCallsOf(List<NestedCall> calls, int firstLateCall, ulong parent, ByteString ofEarlierRuns)
+    public static int FirstLateCall(List<NestedCall> calls, int? firstSetback, bool hasCaller, ByteString ofEarlierRuns)
     {
-        var ofCallees = calls.SelectMany(call => LateCall.Unpack(call.Failure?.LateCalls ?? ByteString.Empty));
+        var first = calls.FindIndex(MayHaveEffect);
+        return hasCaller || first < 0 || FirstEffect.Differs(calls[first], ofEarlierRuns) ? 0 : Math.Min(first + 1, firstSetback ?? int.MaxValue);
+    }
+
+    /// <summary>
+    /// Returns the late calls that a retry must repeat: those of earlier runs, of callees, and of this run from a position on. From capability level
+    /// 11 on, it lists more: the <see cref="FirstEffect"/> and the <see cref="CallPairs"/>.
+    /// </summary>
+    public static IEnumerable<LateCall> LateCallsOf(List<NestedCall> calls, int firstLateCall, ulong parent, ByteString ofEarlierRuns, bool listsMore)
+    {
+        var ofCallees = calls.SelectMany(call => LateCall.Unpack(call.Failure?.LateCalls ?? ByteString.Empty)
+            .Concat(LateCall.Unpack(call.Report is { IsRecorded: false } report ? report.LateCalls : ByteString.Empty)));
         var own = calls.Skip(firstLateCall).Where(MayHaveEffect).Select(call => new LateCall(parent, call.Request.Request));
-        return LateCall.Unpack(ofEarlierRuns).Union(ofCallees).Union(own).TakeLast(MaxLateCalls);
+        var first = calls.Take(firstLateCall).Where(call => !call.IsRepeatable && MayHaveEffect(call)).Select(FirstEffect.EntryOf);
+        var more = listsMore ? first.Concat(CallPairs.Of(calls).TakeLast(MaxPairs)) : [];
+        return LateCall.Unpack(ofEarlierRuns).Union(ofCallees).Union(own).Union(more).TakeLast(MaxLateCalls);
     }
 
     /// <summary>Returns whether a call has or may have had an effect that is not declared to be repeatable.</summary>

@@ -57,6 +57,8 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     /// </summary>
     public static string? CheckLateCalls(IReadOnlyList<NestedCall> calls, ulong parent, ByteString ofEarlierRuns)
     {
+        if (FirstEffect.IsRedirected(calls, parent, ofEarlierRuns))
+            return "an earlier run has made a call at another grain, so it took effect twice. Use Turn.NewGuid() for identities, or use Send";
         var own = LateCall.Unpack(ofEarlierRuns).Where(late => late.Parent == parent).Select(late => late.Request);
         return own.Except(calls.Select(call => call.Request.Request)).Any()
             ? "it omits a call that an earlier run made after a failure or another effect, which it may have undone. Compensate without throwing, "

@@ -127,6 +127,9 @@ public abstract partial class ReplicatedGrain : IAddressable, IGrainOrReference
     /// <summary>A tick that was due by this time may have made calls without committing, in an earlier activation or in this one.</summary>
     internal ulong InterruptedUntilMs { get; set; }
 
+    /// <summary>Gets or sets the last failed deliveries. Only the mailbox replaces the value.</summary>
+    internal FailedRuns FailedRuns { get; set; } = FailedRuns.None;
+
     internal void Activate(string kind, string identity, Epoch epoch)
     {
         Kind = kind;
