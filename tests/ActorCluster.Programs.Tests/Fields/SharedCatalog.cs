@@ -29,6 +29,7 @@ public sealed class BasketState
 /// <summary>The state has the catalog's type of element, so the field's type does not rule out a stored object.</summary>
 public sealed class BasketGrain(Catalog catalog) : Grain<BasketState>, IBasket
 {
+    [NonSerialized] // Otherwise, each turn searches the catalog, and the node warns about that.
     Dictionary<int, Product>? _products;
 
     public Task<int> Add(int product, int catalogSize)
