@@ -10,7 +10,8 @@ sealed record FailedRuns((ulong Call, ByteString LateCalls)[] Runs)
 
     public static FailedRuns None { get; } = new([]);
 
-    public FailedRuns With(ulong call, ByteString lateCalls) => new([.. Runs.Where(run => run.Call != call).TakeLast(MaxRuns - 1), (call, lateCalls)]);
+    public FailedRuns With(ulong call, ByteString lateCalls) =>
+        new([.. Runs.Where(run => run.Call != call).TakeLast(MaxRuns - 1), (call, lateCalls)]);
 
     public ByteString? LateCallsOf(ulong call)
     {
