@@ -9,7 +9,7 @@ public sealed class JsonRequestTests : WorkflowTest
     [Theory]
     [InlineData("""{"day":1}""", "has no property 'day'")]
     [InlineData("""{"Day":1,"Guest":null}""", "non-nullable")]
-    [InlineData("""{"Day":1}""", "Booking.Guest is null")]
+    [InlineData("""{"Day":1}""", "Booking.Guest is missing")]
     [InlineData("""{"Day":""", "invalid input")]
     public async Task An_input_is_checked_and_compared_by_its_value(string wrong, string reason)
     {

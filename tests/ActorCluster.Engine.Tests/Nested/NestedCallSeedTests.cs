@@ -54,7 +54,9 @@ public sealed class NestedCallSeedTests
     {
         var options = Faulty with { TamperCommand = fault.Tamper() };
         var failure = Assert.Throws<GrainSimulationException>(() => Check(seeds: 20, options, passesClock: fault == PlantedFault.NoSlot));
-        Assert.Matches(@"was charged \d+ times", failure.Message);
+
+        // Without its record, a repeated charge returns another payer, which the comparison of the runs can notice first.
+        Assert.Matches(fault == PlantedFault.NoRecord ? @"was charged \d+ times|a different result" : @"was charged \d+ times", failure.Message);
     }
 
     static void Check(int seeds, GrainSimulationOptions options, bool passesClock = false) =>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains.Turns;
 
@@ -18,9 +17,6 @@ sealed class ReachedObjects : IDisposable
     const int MaxPooledCapacity = 2 * 1024 * 1024;
 
     static readonly ConcurrentBag<ReachedObjects> Pool = [];
-    static readonly TypeCache<bool> FixedTypes = new(static type => type.IsClass && ObjectLayout.OfType(type) is { IsRecord: true } record
-        && Array.TrueForAll(record.Fields, field => field.IsInitOnly && !ObjectLayout.CanRefer(field.FieldType)));
-
     static int _pooledCapacity;
 
     readonly HashSet<object> _known = new(ReferenceEqualityComparer.Instance);
@@ -62,8 +58,7 @@ sealed class ReachedObjects : IDisposable
 
     public void Add(object? value)
     {
-        // A complete search looks for changes, so a record that is as fixed as a string does not concern it.
-        if (value is null or string || (_limit == SearchLimit.Complete && FixedTypes.Of(value.GetType()))) return;
+        if (value is null or string) return;
         if (++_steps > _limit.Objects) _isComplete = false;
         else if (_known.Add(value)) _objects.Add(value);
     }
