@@ -56,7 +56,9 @@ public sealed class OutlivingTaskTests : IDisposable
             async Task ChangeInTimerAsync()
             {
                 await test._meeting.Reached("continue");
-                await using var timer = new Timer(_ => Tick(), null, 0, Timeout.Infinite);
+
+                // DisposeAsync would wait forever for a callback that has thrown.
+                using var timer = new Timer(_ => Tick(), null, 0, Timeout.Infinite);
                 await test._meeting.Reached("ticked");
 
                 void Tick()
