@@ -149,7 +149,7 @@ public sealed class GrainSchedulerTests
 #pragma warning disable // This is a mistake that the compiler reports too.
         var failure = await Assert.ThrowsAsync<GrainCallException>(() => basket.Hurried(Script(grain =>
         {
-            grain.State.All = [isAsyncMethod ? OwnAsync().Result : Task.Delay(1).ContinueWith(_ => 1).Result];
+            grain.State.All = [(isAsyncMethod ? OwnAsync() : OnceBlockedAsync(Thread.CurrentThread).ContinueWith(_ => 1)).Result];
             return Task.CompletedTask;
         })));
 #pragma warning restore
@@ -162,6 +162,10 @@ public sealed class GrainSchedulerTests
             await Task.Yield();
             return 1;
         }
+
+        // A continuation that is ready before the wait begins runs inline, and blocks nothing.
+        static Task OnceBlockedAsync(Thread thread) =>
+            Task.Run(() => SpinWait.SpinUntil(() => thread.ThreadState.HasFlag(System.Threading.ThreadState.WaitSleepJoin)));
     }
 
     [Fact]
