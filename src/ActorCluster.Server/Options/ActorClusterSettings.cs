@@ -322,7 +322,7 @@ public static class ActorClusterSettings
         Flag("OriginalExceptions", "--original-exceptions", Defaults.OriginalExceptions,
             "whether this node's grain calls throw framework exceptions and cancellation as themselves", (o, v) => o.OriginalExceptions = v),
         Flag("StrictJson", "--strict-json", Defaults.StrictJson,
-            "reject JSON input that lacks a required value of a value type, instead of using zero or false", (o, v) => o.StrictJson = v),
+            "reject JSON input that lacks a required value, instead of using zero, false or null", (o, v) => o.StrictJson = v),
         Flag("StrictLifecycle", "--strict-lifecycle", Defaults.StrictLifecycle,
             "skip a grain's OnDeactivateAsync if its OnActivateAsync has never started", (o, v) => o.StrictLifecycle = v),
         Flag("AllowRepeatedCalls", "--allow-repeated-calls", Defaults.AllowRepeatedCalls,
