@@ -14,6 +14,7 @@ sealed class SimApplications(GrainRun run, int slots, int firstEndpoint, Func<in
 
     readonly SimApplication?[] _slots = new SimApplication?[slots];
     readonly Dictionary<string, SimApplication> _byAddress = new(StringComparer.Ordinal);
+    readonly HashSet<string> _closed = new(StringComparer.Ordinal);
 
     public int Slots => slots;
 
@@ -30,6 +31,9 @@ sealed class SimApplications(GrainRun run, int slots, int firstEndpoint, Func<in
 
     public SimApplication? Find(string address) => _byAddress.GetValueOrDefault(address);
 
+    /// <summary>Returns whether the connections of a process have ended before its attachments.</summary>
+    public bool IsClosed(string address) => _closed.Contains(address);
+
     /// <summary>Starts a process, unless the slot has one.</summary>
     public void Start(int slot)
     {
@@ -42,14 +46,16 @@ sealed class SimApplications(GrainRun run, int slots, int firstEndpoint, Func<in
 
     /// <param name="slot">The slot.</param>
     /// <param name="closesConnections">Whether the storage nodes notice it immediately, as they do unless the machine is gone too.</param>
-    public void Kill(int slot, bool closesConnections = true)
+    /// <param name="lagMicros">How long the attachments outlast the connections, as they do on a busy storage node.</param>
+    public void Kill(int slot, bool closesConnections = true, long lagMicros = 0)
     {
         if (_slots[slot] is not { } process) return;
         var address = process.Node.Address;
         _slots[slot] = null;
         _byAddress.Remove(address);
         process.End();
-        foreach (var node in closesConnections ? run.Nodes : []) node.After(0, () => run.Running(node)!.Disconnected(address));
+        if (lagMicros > 0) _closed.Add(address);
+        foreach (var node in closesConnections ? run.Nodes : []) node.After(lagMicros, () => run.Running(node)!.Disconnected(address));
     }
 
     /// <summary>Stops a process as SIGTERM does. The task does not complete if the process is killed first.</summary>

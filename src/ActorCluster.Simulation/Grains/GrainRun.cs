@@ -424,7 +424,8 @@ sealed partial class GrainRun : GroupSimulation
 
         // A storage node closes the connection together with the attachment, which ends the requests on it.
         var connection = member is null && _running.TryGetValue(from, out var storage) ? storage.AttachmentLost(to) : CancellationToken.None;
-        if (connection is not { } closed) return new(new LinkAnswer(LinkOutcome.NotSent, null, "it is not connected to this node"));
+        if (connection is not { } closed || Applications.IsClosed(to))
+            return new(new LinkAnswer(LinkOutcome.NotSent, null, "it is not connected to this node"));
 
         // Nothing responds for an application node that has ended.
         if ((member?.Index ?? application?.Endpoint) is not { } target) return SimCaller.WaitAsync(answer.Task, time, timeout, ct, closed);

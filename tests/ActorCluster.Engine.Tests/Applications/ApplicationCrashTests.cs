@@ -52,11 +52,33 @@ public sealed class ApplicationCrashTests
     [InlineData(700)]
     [InlineData(1_500)]
     [InlineData(2_700)]
-    public void A_reminder_becomes_a_dead_letter_after_four_crashes(int milliseconds) => AssertFourCrashes(async cluster =>
+    public void A_reminder_becomes_a_dead_letter_after_four_crashes(int milliseconds) => AssertFourCrashes(Burning(milliseconds));
+
+    /// <remarks>The next attempt then finds no connection, although the node does not count as lost yet.</remarks>
+    [Theory]
+    [InlineData(700)]
+    [InlineData(2_700)]
+    public void A_crash_counts_if_the_connection_ends_before_the_attachment(int milliseconds) =>
+        AssertFourCrashes(Burning(milliseconds), lagMicros: 500_000);
+
+    [Fact]
+    public void A_graceful_stop_does_not_count_against_the_work_that_it_interrupts()
     {
-        await cluster.Client().Fuse("a").Light(milliseconds);
-        while (cluster.DeadLetters.Count == 0) await Task.Delay(TimeSpan.FromMilliseconds(20), cluster.Time);
-    });
+        var runs = 0;
+        GrainSimulation.Run(1, time => new GrainKinds().Add("fuse", () => new FuseGrain(time, () => runs++)), async cluster =>
+        {
+            await cluster.Client().Fuse("a").Light(milliseconds: 10);
+            for (var stops = 0; stops < 6; stops++)
+            {
+                while (runs == stops && cluster.DeadLetters.Count == 0) await Task.Delay(TimeSpan.FromMilliseconds(20), cluster.Time);
+                Assert.Empty(cluster.DeadLetters);
+                await cluster.Run.Applications.StopAsync(0);
+                cluster.Run.Applications.Start(0);
+            }
+
+            Assert.DoesNotContain(WarningsOf(cluster), IsAboutCrashes);
+        }, Options);
+    }
 
     /// <remarks>A process needs seconds to report a stack overflow, so it can end while the caller pauses between two attempts.</remarks>
     [Fact]
@@ -72,8 +94,18 @@ public sealed class ApplicationCrashTests
         }
     }
 
+    static Func<GrainCluster, Task> Burning(int milliseconds) => async cluster =>
+    {
+        await cluster.Client().Fuse("a").Light(milliseconds);
+        while (cluster.DeadLetters.Count == 0) await Task.Delay(TimeSpan.FromMilliseconds(20), cluster.Time);
+    };
+
+    static IEnumerable<string> WarningsOf(GrainCluster cluster) => cluster.Run.Nodes.SelectMany(node => cluster.Run.Running(node)!.Warnings);
+
+    static bool IsAboutCrashes(string warning) => warning.StartsWith("application_crashes", StringComparison.Ordinal);
+
     /// <summary>Restarts the node after each crash, until the work has ended.</summary>
-    static void AssertFourCrashes(Func<GrainCluster, Task> work)
+    static void AssertFourCrashes(Func<GrainCluster, Task> work, long lagMicros = 0)
     {
         var (crashes, restarts) = (0, 0);
         GrainSimulation.Run(1, time => new GrainKinds().Add("fuse", () => new FuseGrain(time, () => crashes++)), async cluster =>
@@ -84,15 +116,13 @@ public sealed class ApplicationCrashTests
                 await Task.Delay(TimeSpan.FromMilliseconds(20), cluster.Time);
                 if (crashes == restarts) continue;
                 Assert.InRange(++restarts, 1, 4);
-                cluster.Run.Applications.Kill(0);
+                cluster.Run.Applications.Kill(0, lagMicros: lagMicros);
                 cluster.Run.Applications.Start(0);
             }
 
             await working;
             Assert.Equal(4, crashes);
-            Assert.Contains(cluster.Run.Nodes.SelectMany(node => cluster.Run.Running(node)!.Warnings), IsAboutCrashes);
+            Assert.Contains(WarningsOf(cluster), IsAboutCrashes);
         }, Options);
-
-        static bool IsAboutCrashes(string warning) => warning.StartsWith("application_crashes", StringComparison.Ordinal);
     }
 }

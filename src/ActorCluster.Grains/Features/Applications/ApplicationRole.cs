@@ -83,7 +83,7 @@ sealed class ApplicationRole(IRootContext root, PID host, NodeContext node, Stor
         // The calls of stateless workers have no activations.
         await node.State.Handovers.ShutAsync(node.Time).ConfigureAwait(false);
 
-        // Otherwise the storage nodes treat the end as a loss, and report a gap to the observers.
+        // Otherwise the storage nodes report a gap to the observers.
         if (guests.Count == 0 && relay.IsEmpty) await storage.AnnounceAsync(ApplicationStage.Detached).ConfigureAwait(false);
     }
 }

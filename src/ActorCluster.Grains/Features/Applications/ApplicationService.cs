@@ -71,7 +71,7 @@ sealed partial class ApplicationService(
             _timer?.Dispose();
             foreach (var attached in _nodes.Values.ToArray())
             {
-                attached.Attachment.IsLeaving = true;
+                attached.Attachment.IsStopping = true;
                 Disconnect(attached, "this node is stopping");
             }
         }
@@ -214,14 +214,11 @@ sealed partial class ApplicationService(
         _nodes.Remove(attachment.Address);
         hosts.Exchange.Remove(attached.Listed);
         attachments.Close(attachment);
-        if (attachment.IsLeaving)
-        {
-            LogDetached(node.Name, attachment.Name);
-            return;
-        }
+        if (attachment.IsStopping) LogDetached(node.Name, attachment.Name);
+        else LogLost(node.Name, attachment.Name, reason);
 
-        LogLost(node.Name, attachment.Name, reason);
-        observers.ReportGap();
+        // A node that has stopped before its work ended may not have relayed all notifications.
+        if (!_isStopped && attached.Stage != ApplicationStage.Detached) observers.ReportGap();
     }
 
     bool NeedsTicks() => !_isStopped && (_nodes.Count > 0 || losses.HasRecords || builds.HasCandidatesToRetire);

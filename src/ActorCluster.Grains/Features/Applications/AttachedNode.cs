@@ -50,7 +50,7 @@ sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode l
 
         // Heartbeats can overtake each other. A stage of a later release counts as the last known one.
         Stage = (ApplicationStage)Math.Clamp((int)heartbeat.Stage, (int)Stage, (int)ApplicationStage.Detached);
-        attachment.IsLeaving = Stage == ApplicationStage.Detached;
+        attachment.IsStopping = Stage != ApplicationStage.Serving;
         var info = listed.Member.Node.Clone();
         info.Load = new NodeLoad
         {

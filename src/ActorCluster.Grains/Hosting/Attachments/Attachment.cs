@@ -12,7 +12,7 @@ namespace ActorCluster.Grains.Hosting;
 sealed class Attachment(NodeLinks links, NodeUid uid, string name, string address)
 {
     readonly CancellationTokenSource _lost = new();
-    volatile bool _isLeaving;
+    volatile bool _isStopping;
 
     public NodeUid Uid => uid;
 
@@ -26,11 +26,11 @@ sealed class Attachment(NodeLinks links, NodeUid uid, string name, string addres
     /// <summary>Gets a token that is canceled when the attachment ends. Callbacks that are registered on it must not block.</summary>
     public CancellationToken Lost => _lost.Token;
 
-    /// <summary>Gets or sets whether the other end has announced that it stops, so that its loss is expected.</summary>
-    public bool IsLeaving { get => _isLeaving; set => _isLeaving = value; }
+    /// <summary>Gets or sets whether either end has begun to stop, so that the end of the attachment says nothing about the work in flight.</summary>
+    public bool IsStopping { get => _isStopping; set => _isStopping = value; }
 
     /// <summary>Gets whether it has ended without an announcement.</summary>
-    public bool HasFailed => _lost.IsCancellationRequested && !_isLeaving;
+    public bool HasFailed => _lost.IsCancellationRequested && !_isStopping;
 
     /// <summary>Sends a request, and stops waiting when the attachment ends.</summary>
     public ValueTask<LinkAnswer> AskAsync(PlacedGrain request, TimeSpan timeout) => _lost.IsCancellationRequested

@@ -160,17 +160,21 @@ sealed class PlacedLink(
         var longestMs = (long)execution.Options.RequestTimeout.TotalMilliseconds;
         var attemptMs = Math.Min(FirstAttemptMs, longestMs);
         var endsMs = execution.NowMs + (long)patience.TotalMilliseconds;
+        GrainReply? timedOut = null;
         for (var attempt = call; ;)
         {
             var beganMs = execution.NowMs;
             var wait = TimeSpan.FromMilliseconds(Math.Clamp(endsMs - beganMs, 1, attemptMs));
-            var reply = ReplyOf(await AskAsync(new PlacedGrain { Call = attempt }, wait));
+            var answer = await AskAsync(new PlacedGrain { Call = attempt }, wait);
+
+            // A retry that could not be sent must not hide that the call was running there.
+            if (answer.Outcome == LinkOutcome.NotSent && timedOut is not null) return timedOut;
+            var reply = ReplyOf(answer);
             var leftMs = endsMs - execution.NowMs;
             var hasTimedOut = reply.Failure is { Code: ErrorCode.DeadlineExceeded, Outcome: OutcomeKind.Unknown }
                 && execution.NowMs - beganMs > attemptMs / 2;
-
-            // A retry after the loss of the node would not be sent, and would hide that the call was running there.
-            if (!hasTimedOut || leftMs <= 0 || _activation.State == ActivationState.Ended || _host.Lost.IsCancellationRequested) return reply;
+            if (!hasTimedOut || leftMs <= 0 || _activation.State == ActivationState.Ended) return reply;
+            timedOut = reply;
             attempt = new GrainCall(call) { Repeated = true, PatienceMs = (uint)Math.Min(call.PatienceMs, leftMs) };
             attemptMs = Math.Min(2 * attemptMs, longestMs);
         }
