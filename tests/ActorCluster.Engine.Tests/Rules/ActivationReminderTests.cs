@@ -15,6 +15,7 @@ public sealed class ActivationReminderTests : RuleTest
     static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
     int _ticks;
+    int _activations;
 
     public enum Registration
     {
@@ -23,6 +24,7 @@ public sealed class ActivationReminderTests : RuleTest
         Once,
         CanceledFirst,
         ChangingPeriod,
+        JitteredPeriod,
     }
 
     [Theory]
@@ -40,6 +42,7 @@ public sealed class ActivationReminderTests : RuleTest
 
     [Theory]
     [InlineData(Registration.Periodic, 5)]
+    [InlineData(Registration.JitteredPeriod, 5)]
     [InlineData(Registration.Once, 0)]
     public void Activations_postpone_a_single_reminder_but_not_a_repeating_one(Registration registration, int ticks) =>
         Run(AddJob(registration), async () =>
@@ -62,9 +65,16 @@ public sealed class ActivationReminderTests : RuleTest
             if (registration == Registration.CanceledFirst) CancelReminder("nightly");
             if (registration == Registration.Calendar) RemindByCalendar("nightly", "* * * * *", "UTC", TickOf);
             else if (registration == Registration.Once) Remind("nightly", Period, TickOf);
-            else RemindEvery("nightly", Period + TimeSpan.FromSeconds(registration == Registration.ChangingPeriod ? State.Cents : 0), TickOf);
+            else RemindEvery("nightly", Period + TimeSpan.FromMilliseconds(ExtraMs()), TickOf);
             return Task.CompletedTask;
         }
+
+        int ExtraMs() => registration switch
+        {
+            Registration.ChangingPeriod => 1000 * State.Cents,
+            Registration.JitteredPeriod => ++test._activations,
+            _ => 0,
+        };
 
         Task TickOf(IGrainCaller me) => me.NightlyJob(Identity, Kind).Tick();
     }

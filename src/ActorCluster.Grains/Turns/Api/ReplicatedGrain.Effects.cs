@@ -109,7 +109,7 @@ public abstract partial class ReplicatedGrain
     protected void RemindAt(string name, DateTimeOffset at, Func<IGrainCaller, Task> call) => RemindAt(name, at, CallRecorder.OfItself(this, call));
 
     /// <summary>Sets a reminder that repeats at a fixed period. It replaces any reminder with the same name.</summary>
-    /// <remarks>In <c>OnActivateAsync</c>, it does not postpone a reminder that has the same schedule.</remarks>
+    /// <remarks>In <c>OnActivateAsync</c>, it postpones a repeating reminder only if it has another period and a first delay.</remarks>
     /// <param name="name">The reminder's name within the grain.</param>
     /// <param name="period">The time between ticks. It must be at least <see cref="MinReminderPeriod"/>.</param>
     /// <param name="message">The message that the grain receives.</param>

@@ -143,7 +143,9 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
         }
         else
         {
-            if (keepsSchedule) change.DueMs = replaced.DueMs;
+            // A period with jitter differs in every activation. Without a first delay of its own, it names no particular time.
+            var isUnanchored = change.Schedule is { PeriodMs: > 0 and var period } && change.DueMs == Milliseconds(grain.Now) + period;
+            if (keepsSchedule || (isUnanchored && replaced.Schedule is not null)) change.DueMs = Math.Min(change.DueMs, replaced.DueMs);
             Replace(replaced, change);
         }
     }
