@@ -6,9 +6,11 @@ namespace ActorCluster.Grains.Tests;
 
 public interface IBasket : IGrain
 {
+    const int Seconds = 25;
+
     Task Plain(int script);
 
-    [GrainTimeout(3)]
+    [GrainTimeout(Seconds)]
     Task Hurried(int script);
 
     [Reentrant]
@@ -143,12 +145,14 @@ public sealed class GrainSchedulerTests
     [InlineData(true)]
     public async Task A_call_that_blocks_on_its_own_code_fails_with_the_remedy(bool isAsyncMethod)
     {
-        await using var cluster = await StartAsync();
+        var time = new SkippingTime();
+        await using var cluster = await StartAsync(time);
         var basket = BasketOf(cluster, "scheduled");
 
 #pragma warning disable // This is a mistake that the compiler reports too.
         var failure = await Assert.ThrowsAsync<GrainCallException>(() => basket.Hurried(Script(grain =>
         {
+            time.Skip(TimeSpan.FromSeconds(IBasket.Seconds - 0.5));
             grain.State.All = [(isAsyncMethod ? OwnAsync() : OnceBlockedAsync(Thread.CurrentThread).ContinueWith(_ => 1)).Result];
             return Task.CompletedTask;
         })));
@@ -241,10 +245,20 @@ public sealed class GrainSchedulerTests
         return _scripts.Count - 1;
     }
 
-    Task<TestCluster> StartAsync() => TestCluster.StartAsync(1, 1, 1, () => new GrainKinds()
+    Task<TestCluster> StartAsync(TimeProvider? time = null) => TestCluster.StartAsync(1, 1, 1, time: time, kinds: () => new GrainKinds()
         .Add("scheduled", () => new Basket(_scripts))
         .Add("filtered", () => new FilteredBasket(_scripts))
         .Add("exempt", () => new ExemptBasket(_scripts)));
+
+    /// <summary>Brings a deadline near without the timers, so that the error never races with the caller's timeout.</summary>
+    sealed class SkippingTime : TimeProvider
+    {
+        long _skipped;
+
+        public void Skip(TimeSpan time) => Interlocked.Add(ref _skipped, (long)(time.TotalSeconds * TimestampFrequency));
+
+        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _skipped);
+    }
 
     sealed class Prices
     {
