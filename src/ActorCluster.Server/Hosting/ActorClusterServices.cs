@@ -50,7 +50,7 @@ public static class ActorClusterServices
             return new HostedKinds(provider, provider.GetServices<GrainClass>(), replicated, [.. plainKinds, .. added])
             {
                 // The node creates each grain's logger itself.
-                SharedServices = new SharedServices(singletons.Append(typeof(ILogger))),
+                SharedServices = new SharedServices(singletons.Append(typeof(ILogger)), provider),
             };
         });
         if (plainKinds.Count > 0) ProtoActorServices.AddMessagesOf(services, options.Method.Module.Assembly);

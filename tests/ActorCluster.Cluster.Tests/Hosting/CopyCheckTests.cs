@@ -37,6 +37,17 @@ public sealed class CopyCheckTests
     }
 
     [Fact]
+    public async Task No_payment_through_a_service_that_the_grain_resolves_in_each_call_is_acknowledged()
+    {
+        await using var app = await TestApplication.Of(services => services.AddScoped<OrderIndex>().AddGrain<ResolvingGrain>("hoarder")).StartAsync();
+        var hoarder = app.Grains.Hoarder("a");
+        await hoarder.Fill(Orders);
+
+        Assert.Contains("refers to a part of State", (await Record.ExceptionAsync(() => hoarder.Pay(0)))?.Message);
+        Assert.Equal(1, await hoarder.PayInState(Orders - 1));
+    }
+
+    [Fact]
     public async Task The_search_can_be_turned_off()
     {
         await using var app = await TestApplication
@@ -93,6 +104,11 @@ public sealed class CopyCheckTests
     sealed class OwnIndexGrain : HoarderGrain
     {
         protected override OrderIndex Index { get; } = new();
+    }
+
+    sealed class ResolvingGrain(IServiceProvider services) : HoarderGrain
+    {
+        protected override OrderIndex Index => services.GetRequiredService<OrderIndex>();
     }
 
     sealed class InjectedIndexGrain(OrderIndex index) : HoarderGrain

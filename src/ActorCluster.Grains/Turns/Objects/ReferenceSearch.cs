@@ -15,6 +15,7 @@ sealed class ReferenceSearch(Type[] services)
     [
         "System.Linq.", "System.Lazy`1", "System.Runtime.CompilerServices.StrongBox`1", "System.Threading.Channels.",
         "System.Threading.Tasks.TaskCompletionSource`1", "Microsoft.Extensions.Caching.Memory.",
+        "Microsoft.Extensions.DependencyInjection.ServiceLookup.ServiceProviderEngineScope",
     ];
 
     static readonly TypeCache<bool> Enterable = new(CanEnter);
@@ -29,6 +30,9 @@ sealed class ReferenceSearch(Type[] services)
     /// <summary>Gets whether the search enters only collections, tuples, structs and records.</summary>
     public bool EntersOnlyContainers { get; init; }
 
+    /// <summary>Gets the container's root scope, which every scope factory is. The search enters the other scopes.</summary>
+    public object? RootScope { get; init; }
+
     /// <summary>Returns whether a type is a part of ActorCluster, whose code stores every change that it makes.</summary>
     public static bool IsRuntime(Type type) => InRuntime.Of(type);
 
@@ -41,7 +45,7 @@ sealed class ReferenceSearch(Type[] services)
     public void Follow(object value, ReachedObjects reached)
     {
         var isContainer = ObjectLayout.Of(value).IsContainer;
-        if (!isContainer && (EntersOnlyContainers || IsService(value.GetType()))) return;
+        if (!isContainer && (EntersOnlyContainers || value == RootScope || IsService(value.GetType()))) return;
         if (value is Delegate function)
         {
             foreach (var part in Delegate.EnumerateInvocationList(function)) reached.Add(part.Target);

@@ -16,13 +16,14 @@ sealed class ClassFields
 
     /// <param name="grain">The class.</param>
     /// <param name="singletons">The types of the shared services, or null if any argument of a constructor may be one.</param>
-    public ClassFields(Type grain, Type[]? singletons)
+    /// <param name="root">The provider that owns them.</param>
+    public ClassFields(Type grain, Type[]? singletons, IServiceProvider? root = null)
     {
         var parameters = grain.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .SelectMany(constructor => constructor.GetParameters(), (_, parameter) => parameter.ParameterType)
             .Where(type => type != typeof(object))
             .ToArray();
-        Search = new ReferenceSearch(singletons ?? parameters);
+        Search = new ReferenceSearch(singletons ?? parameters) { RootScope = root };
         var services = Array.FindAll(parameters, type => Search.IsService(type) || (ReferenceSearch.IsRuntime(type) && type.IsClass));
         var searchOfServices = new ReferenceSearch(services) { EntersOnlyContainers = true };
         Fields =
