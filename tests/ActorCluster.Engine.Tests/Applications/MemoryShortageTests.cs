@@ -8,6 +8,11 @@ namespace ActorCluster.Engine.Tests.Applications;
 public interface IScale : IGrain
 {
     Task<int> Weigh(Parcel parcel);
+
+    [ReadOnly]
+    Task<int> Read();
+
+    Task Pack();
 }
 
 /// <summary>An argument or a state whose deserialization runs out of memory once, when a test specifies it.</summary>
@@ -32,6 +37,14 @@ public sealed class Parcel
 public class ScaleGrain : Grain<Parcel>, IScale
 {
     public Task<int> Weigh(Parcel parcel) => Task.FromResult(State.Grams = parcel.Grams);
+
+    public Task<int> Read() => Task.FromResult(new Parcel { Grams = State.Grams }.Grams);
+
+    public Task Pack()
+    {
+        DeactivateOnIdle();
+        return Task.CompletedTask;
+    }
 }
 
 [GrainIndex(nameof(Parcel.Grams))]
@@ -53,6 +66,30 @@ public sealed class MemoryShortageTests
         Parcel.FailsNext = true;
 
         Assert.Equal(8, await weight);
+    });
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    public void A_read_is_retried(int applicationNodes, bool needsActivation) => Run(applicationNodes, async cluster =>
+    {
+        if (needsActivation) await cluster.Client().Scale("a").Pack();
+        await Task.Delay(TimeSpan.FromSeconds(1), cluster.Time);
+        Parcel.FailsNext = true;
+
+        Assert.Equal(7, await cluster.Client().Scale("a").Read());
+    });
+
+    [Theory]
+    [MemberData(nameof(ApplicationNodes))]
+    public void A_read_that_never_fits_fails_and_names_the_cause(int applicationNodes) => Run(applicationNodes, async cluster =>
+    {
+        Parcel.TooHeavy = 7;
+        var failure = await Assert.ThrowsAnyAsync<RequestFailedException>(() => cluster.Client().Scale("a").Read());
+
+        Assert.Contains("no memory to", failure.Message, StringComparison.Ordinal);
     });
 
     [Theory]

@@ -3,11 +3,12 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
-using Proto;
 using Failure = ActorCluster.Protocol.Failure;
+using Proto;
 
 namespace ActorCluster.Grains.Hosting;
 
@@ -136,6 +137,7 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
     {
         // A constructor that is invoked through a type parameter has its exception wrapped.
         if (reason is TargetInvocationException { InnerException: { } inner }) reason = inner;
+        if (MemoryShortage.Caused(reason)) return MemoryShortage.FailureOf($"activate {activation.Kind}/{activation.Identity}");
         var text = $"{activation.Kind}/{activation.Identity} could not be activated: {reason.GetType().Name}: {reason.Message}";
         return Failures.NotExecuted(ErrorCode.ActivationFailed, text).CausedBy(reason);
     }

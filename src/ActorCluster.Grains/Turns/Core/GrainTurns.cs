@@ -191,7 +191,12 @@ public sealed class GrainTurns
         }
 
         EndWork(work);
-        return result;
+
+        // A delivery is retried anyway, and must become a dead letter if its own handler takes all memory.
+        var isHarmless = request is { Handler.OnlyReads: true } && !request.Origin.IsDelivery();
+        return isHarmless && result.Error is { } error && MemoryShortage.Caused(error)
+            ? result with { Failure = MemoryShortage.FailureOf($"run {method} of {_grain.Kind}/{_grain.Identity}") }
+            : result;
     }
 
     /// <summary>Notes the end of a turn that has completed or was skipped.</summary>
