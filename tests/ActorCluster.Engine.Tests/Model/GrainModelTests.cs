@@ -59,6 +59,14 @@ public sealed class GrainModelTests(ITestOutputHelper output)
         Assert.Equal([Argument.RequestedAt, Argument.NewGuid], workload.Replayed.Order());
     }
 
+    /// <remarks>In this program, the first effect of a run fails as unknown without happening, and the retry passes another value.</remarks>
+    [Fact]
+    public void G12_Another_value_for_the_same_grain_is_no_call_at_another_grain()
+    {
+        var ofOneCluster = Seeds(1, LargeProgramsWithRetries).Where(seed => ProgramRunner.ClusterOf(seed) == ProgramRunner.ClusterOf(423));
+        Assert.Empty(FindFailures(WithKills(onApplicationNodes: true, new UnstableArguments()), ofOneCluster));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

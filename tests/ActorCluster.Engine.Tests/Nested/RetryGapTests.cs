@@ -114,6 +114,20 @@ public sealed class RetryGapTests : FailoverTest
         await AssertUnknownAsync("at another grain, so it took effect twice", Keyed.Plain(pay));
     });
 
+    [Fact]
+    public void A_retry_whose_keyed_call_has_other_values_names_that_call() => Run(async () =>
+    {
+        var pay = Script(me => me.Grains.Once("payment").Probe("payer").Plain(Script(async payer =>
+        {
+            await payer.Probe("bank").Add(5);
+            throw new TimeoutException();
+        })));
+        await Assert.ThrowsAnyAsync<Exception>(() => Keyed.Plain(pay));
+
+        await AssertUnknownAsync("/payer was not repeated", Keyed.Plain(pay));
+        Assert.Equal(5, await Probe("bank").Balance());
+    });
+
     [Theory]
     [InlineData(nameof(IProbe.Plain))]
     [InlineData(nameof(IProbe.Interleaved))]

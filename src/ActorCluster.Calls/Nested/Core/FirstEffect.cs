@@ -8,18 +8,27 @@ namespace ActorCluster.Calls;
 /// </summary>
 static class FirstEffect
 {
-    public static LateCall EntryOf(NestedCall call) =>
-        new(KeyOf(call.Request.ParentLow), ((ulong)call.Request.Method << 32) | (uint)call.Request.Request);
+    /// <summary>Returns the entries for the call itself, and for its method and grain.</summary>
+    public static LateCall[] EntriesOf(NestedCall call) => [new(CallKeyOf(call.Request.ParentLow), call.Request.Request), TargetOf(call)];
 
     /// <summary>Returns whether an earlier run has begun with another effect than this call.</summary>
-    public static bool Differs(NestedCall call, ByteString lateCalls) => Of(call.Request.ParentLow, lateCalls).Any(first => first != EntryOf(call));
+    public static bool Differs(NestedCall call, ByteString lateCalls) =>
+        Of(CallKeyOf(call.Request.ParentLow), lateCalls).Any(first => first.Request != call.Request.Request);
 
-    /// <summary>Returns whether a run omits the first effect of an earlier one, and has had an effect with the same method instead.</summary>
-    public static bool IsRedirected(IReadOnlyList<NestedCall> calls, ulong parent, ByteString lateCalls) => Of(parent, lateCalls).Any(first =>
-        calls.All(call => EntryOf(call) != first)
-        && calls.Any(call => call.Request.Method == first.Request >> 32 && HandlerRetries.MayHaveEffect(call)));
+    /// <summary>
+    /// Returns whether a run has had the first effect of an earlier one at another grain. The same grain would have rejected other values, unless the
+    /// earlier call had no effect after all.
+    /// </summary>
+    public static bool IsRedirected(IReadOnlyList<NestedCall> calls, ulong parent, ByteString lateCalls) => Of(TargetKeyOf(parent), lateCalls).Any(
+        first => calls.All(call => TargetOf(call) != first)
+            && calls.Any(call => call.Request.Method == first.Request >> 32 && HandlerRetries.MayHaveEffect(call)));
 
-    static IEnumerable<LateCall> Of(ulong parent, ByteString lateCalls) => LateCall.Unpack(lateCalls).Where(late => late.Parent == KeyOf(parent));
+    static LateCall TargetOf(NestedCall call) =>
+        new(TargetKeyOf(call.Request.ParentLow), ((ulong)call.Request.Method << 32) | (uint)call.Request.Target);
 
-    static ulong KeyOf(ulong parent) => ~parent;
+    static IEnumerable<LateCall> Of(ulong key, ByteString lateCalls) => LateCall.Unpack(lateCalls).Where(late => late.Parent == key);
+
+    static ulong CallKeyOf(ulong parent) => ~parent;
+
+    static ulong TargetKeyOf(ulong parent) => ~parent ^ 1;
 }

@@ -55,7 +55,7 @@ static class HandlerRetries
         var ofCallees = calls.SelectMany(call => LateCall.Unpack(call.Failure?.LateCalls ?? ByteString.Empty)
             .Concat(LateCall.Unpack(call.Report is { IsRecorded: false } report ? report.LateCalls : ByteString.Empty)));
         var own = calls.Skip(firstLateCall).Where(MayHaveEffect).Select(call => new LateCall(parent, call.Request.Request));
-        var first = calls.Take(firstLateCall).Where(call => !call.IsRepeatable && MayHaveEffect(call)).Select(FirstEffect.EntryOf);
+        var first = calls.Take(firstLateCall).Where(call => !call.IsRepeatable && MayHaveEffect(call)).SelectMany(FirstEffect.EntriesOf);
         var more = listsMore ? first.Concat(CallPairs.Of(calls).TakeLast(MaxPairs)) : [];
         return LateCall.Unpack(ofEarlierRuns).Union(ofCallees).Union(own).Union(more).TakeLast(MaxLateCalls);
     }

@@ -3,6 +3,7 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Turns;
@@ -36,7 +37,7 @@ static class RequestReader
             }
 
             var hash = HashOf(grain.Kind, grain.Identity, call);
-            if (call.KeyedRun is { } first && first.RequestHash != hash) return (null, IdempotencyTable.ReusedKey());
+            if (call.KeyedRun is { } first && first.RequestHash != hash) return (null, OtherArguments(call, first));
 
             // Without a message, the request derives one from the call.
             var request = new GrainRequest((argument as IMessage)!, name, call.Session, hash)
@@ -153,4 +154,9 @@ static class RequestReader
         Message = "an actor message cannot start a transaction; use a grain reference",
         NeedsTransaction = true,
     };
+
+    /// <summary>If an earlier run of the calling handler has used the key, that handler must fail as it does for any value that differs.</summary>
+    static Failure OtherArguments(GrainCall call, KeyedRun first) => call.Nested is { Slot: not 0 } nested && nested.Slot == first.Slot
+        ? CallPath.Rejection("with other values under the same key. Use Send, Turn.NewGuid() and Turn.RequestedAt", effect: "may have taken effect")
+        : IdempotencyTable.ReusedKey();
 }
