@@ -215,7 +215,7 @@ public sealed class CancellationTests : WorkflowTest
     }
 
     [Fact]
-    public async Task Code_that_passes_the_token_of_its_instance_can_return_a_partial_result()
+    public async Task An_operation_with_the_token_of_its_instance_is_named_in_the_result()
     {
         await StartAsync(async (flow, _) =>
         {
@@ -226,8 +226,118 @@ public sealed class CancellationTests : WorkflowTest
 
         await Run.CancelAsync();
 
-        Assert.Equal("partial", await Run.GetResultAsync());
-        Assert.Equal("The cancellation has skipped the step 'mail'.", (await Run.GetInfoAsync()).Reason);
+        await AssertStopsAsync(WorkflowStatus.Canceled, "The cancellation has skipped the step 'mail'.");
+    }
+
+    [Theory]
+    [InlineData("delay")]
+    [InlineData("signal")]
+    [InlineData("condition")]
+    [InlineData("step")]
+    [InlineData("child")]
+    [InlineData("compensated")]
+    public async Task Code_that_swallows_its_cancellation_and_returns_ends_as_canceled(string kind)
+    {
+        ChildCode = async (flow, _) => (await flow.WaitForSignal<Approved>()).By;
+        await StartAsync(async (flow, _) =>
+        {
+            try
+            {
+                await BeginAsync(flow, kind);
+            }
+            catch (OperationCanceledException)
+            {
+                if (kind == "compensated") await flow.Step("undo", _ => NoteAsync("undo"), cancellation: CancellationToken.None);
+            }
+
+            return "done";
+        });
+        Advance(1);
+
+        await Run.CancelAsync();
+
+        await AssertStopsAsync(WorkflowStatus.Canceled);
+        Assert.Equal(kind == "compensated" ? ["undo"] : [], Effects);
+        WorkflowReplay.Verify(await Run.GetHistoryAsync(), new Scripted(Code));
+    }
+
+    [Fact]
+    public async Task A_history_in_which_an_earlier_release_has_completed_such_code_replays()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            await Task.WhenAny(flow.Delay(Day));
+            return "done";
+        });
+        await Run.CancelAsync();
+        await AssertStopsAsync(WorkflowStatus.Canceled);
+
+        var json = (await Run.GetHistoryAsync()).ToJson().Replace("\"CANCELED\"", "\"COMPLETED\"", StringComparison.Ordinal);
+
+        Assert.Contains("\"COMPLETED\"", json, StringComparison.Ordinal);
+        WorkflowReplay.Verify(WorkflowHistory.Parse(json), new Scripted(Code));
+    }
+
+    [Theory]
+    [InlineData("signal", false)]
+    [InlineData("signal", true)]
+    [InlineData("condition", true)]
+    [InlineData("step", false)]
+    public async Task A_race_that_the_cancellation_ends_has_neither_an_effect_nor_a_result(string kind, bool acts)
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            var wait = BeginAsync(flow, kind);
+            await Task.WhenAny(wait, flow.Delay(Day));
+            var verdict = wait.IsCompleted ? "approved" : "timed out";
+            return acts ? await Note(flow, verdict) : verdict;
+        });
+        Advance(1);
+
+        await Run.CancelAsync();
+
+        await AssertStopsAsync(WorkflowStatus.Canceled);
+        Assert.Empty(Effects);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_update_whose_race_the_cancellation_ends_fails(bool beginsAfterCancellation)
+    {
+        await StartAsync((flow, _) =>
+        {
+            flow.OnUpdate<Decide, string>(async _ =>
+            {
+                var wait = flow.WaitForSignal<Approved>();
+                await Task.WhenAny(wait, flow.Delay(Day));
+                return wait.IsCompleted ? "approved" : "timed out";
+            });
+            return CompensateAsync(flow, flow.Delay(Day), "undone");
+        });
+        var update = beginsAfterCancellation ? null : Run.UpdateAsync(new Decide());
+        Advance(1);
+
+        await Run.CancelAsync();
+        Advance(1);
+
+        var error = await Assert.ThrowsAsync<WorkflowUpdateException>(() => update ?? Run.UpdateAsync(new Decide()));
+        Assert.Contains("canceled", error.Message, StringComparison.Ordinal);
+        await AssertStopsAsync(WorkflowStatus.Canceled);
+    }
+
+    [Fact]
+    public async Task An_update_that_the_cancellation_does_not_affect_returns_its_result()
+    {
+        await StartAsync((flow, _) =>
+        {
+            flow.OnUpdate<Decide, string>(_ => flow.Step("note", _ => NoteAsync("noted"), cancellation: CancellationToken.None));
+            return CompensateAsync(flow, flow.Delay(Day), "undone");
+        });
+        await Run.CancelAsync();
+        Advance(1);
+
+        Assert.Equal("noted", await Run.UpdateAsync(new Decide()));
     }
 
     [Fact]
@@ -238,6 +348,15 @@ public sealed class CancellationTests : WorkflowTest
 
         Assert.True((await AssertStopsAsync(WorkflowStatus.Failed, "The child 'child' failed: Bad address.")).Error?.Is<FormatException>());
     }
+
+    Task BeginAsync(WorkflowContext flow, string kind) => kind switch
+    {
+        "signal" => flow.WaitForSignal<Approved>(),
+        "condition" => flow.WaitUntil(() => false),
+        "step" => flow.Step("slow", step => SleepAsync(100, step.CancellationToken)),
+        "child" => flow.Child<ScriptedChild>().RunAsync(""),
+        _ => flow.Delay(Day),
+    };
 
     async Task BillAsync(WorkflowContext flow)
     {
@@ -266,6 +385,8 @@ public sealed class CancellationTests : WorkflowTest
             throw;
         }
     }
+
+    sealed record Decide : IWorkflowUpdate<string>;
 
     [Workflow("mailing")]
     sealed class Mailing(Script script) : Scripted(script);

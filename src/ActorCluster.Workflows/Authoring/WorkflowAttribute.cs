@@ -13,8 +13,8 @@ public sealed class WorkflowAttribute(string name) : Attribute
 
     /// <summary>
     /// Gets or sets whether a cancellation also cancels every later operation, unless that has <see cref="CancellationToken.None"/>. The default is
-    /// true. With false, it cancels only those that are open, so a loop or a fan-out continues. If the class does not set this property, an instance
-    /// keeps the value with which it has started.
+    /// true, and the instance then ends as canceled even if its code returns. With false, it cancels only those that are open, so a loop or a fan-out
+    /// continues. If the class does not set this property, an instance keeps the value with which it has started.
     /// </summary>
     public bool StaysCanceled { get => Cancellation ?? true; set => Cancellation = value; }
 

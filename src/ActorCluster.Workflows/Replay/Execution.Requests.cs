@@ -5,10 +5,15 @@ namespace ActorCluster.Workflows;
 // Serves queries and updates.
 sealed partial class Execution
 {
+    const string CanceledUpdate = "The instance was canceled before the update's handler had finished. What the handler has done is not undone.";
+
     /// <summary>Whether a query or a validator runs, which the journal does not record.</summary>
     bool _isReading;
     bool _hasValidatorChanges;
     int _runningUpdates;
+
+    /// <summary>The last run of the code in which the cancellation of the instance has ended or skipped an operation.</summary>
+    int _canceledRun;
 
     public Handlers Queries => field ??= new Handlers("query");
 
@@ -99,6 +104,21 @@ sealed partial class Execution
         foreach (var operation in Open)
         {
             if (operation.Handler?.Exception?.InnerException is { } error && MemoryShortage.Caused(error)) ExceptionDispatchInfo.Throw(error);
+        }
+    }
+
+    void NoteCancellation()
+    {
+        if (_staysCanceled) _canceledRun = _runs;
+    }
+
+    /// <summary>A handler that the cancellation makes return, as after a race, could report an approval that has not happened.</summary>
+    void FailCanceledUpdates()
+    {
+        foreach (var update in Open.Where(operation => operation is { Handler.IsCompletedSuccessfully: true, HasReturned: false }))
+        {
+            update.HasReturned = true;
+            if (_canceledRun == _runs) update.Handler = Task.FromException<string>(new OperationCanceledException(CanceledUpdate));
         }
     }
 

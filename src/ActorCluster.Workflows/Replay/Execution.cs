@@ -153,9 +153,9 @@ sealed partial class Execution
     {
         CheckAccess();
         var token = cancellation.GetValueOrDefault();
-        if (token.IsCancellationRequested) return token == Cancellation ? Skip<T>(operation, hasToken: true) : Task.FromCanceled<T>(token);
+        if (token.IsCancellationRequested) return token == Cancellation ? Skip<T>(operation) : Task.FromCanceled<T>(token);
         operation.IsShielded = cancellation is { CanBeCanceled: false };
-        if (_staysCanceled && !operation.IsShielded) return Skip<T>(operation, hasToken: false);
+        if (_staysCanceled && !operation.IsShielded) return Skip<T>(operation);
         RepeatsCanceledWork |= !operation.IsShielded && _canceledWork?.Contains(operation.Name) == true;
 
         var result = new TaskCompletionSource<T>();
@@ -167,6 +167,7 @@ sealed partial class Execution
         {
             registration.Unregister();
             var isCanceled = outcome.Type == EntryType.OperationCanceled || operation is { Kind: OperationKind.Child, IsCanceled: true };
+            if (isCanceled && !operation.IsShielded) NoteCancellation();
             if (isCanceled) result.SetCanceled(token.IsCancellationRequested ? token : Cancellation);
             else if (outcome.Type == EntryType.OperationFailed) result.SetException(new WorkflowOperationException(outcome));
             else result.SetResult(read(outcome));
@@ -230,9 +231,10 @@ sealed partial class Execution
     }
 
     /// <summary>Such an operation ends without an await, so a loop that catches its exception would keep the thread forever.</summary>
-    Task<T> Skip<T>(Operation operation, bool hasToken)
+    Task<T> Skip<T>(Operation operation)
     {
-        _skipped.Add(operation, hasToken);
+        _skipped.Add(operation);
+        NoteCancellation();
         if (_skipped.Count > MaxSkipped) Stop($"the code keeps beginning the {operation} after its cancellation; let that exception end the loop");
         return Fault is null ? Task.FromCanceled<T>(Cancellation) : new TaskCompletionSource<T>().Task;
     }
@@ -298,6 +300,7 @@ sealed partial class Execution
         _staysCanceled = request.StaysCanceled;
         foreach (var operation in Open.Where(operation => !operation.IsShielded)) operation.IsCanceled = true;
         _canceledWork = [.. Open.Where(open => open.IsCanceled && open.Kind != OperationKind.Delay).Select(open => open.Name)];
+        NoteCancellation();
         _cancellation.Cancel();
     }
 
@@ -335,6 +338,7 @@ sealed partial class Execution
     void EndRun()
     {
         if (_runningUpdates > 0) ThrowIfUpdateLackedMemory();
+        if (_runningUpdates > 0) FailCanceledUpdates();
         if (_captured is { } captured) IdentifyBegun(captured);
         if (_main is { IsCompleted: true } main) Ending ??= _skipped.AddTo(EndingOf(main));
         if (Ending is { Type: EntryType.Started } or { Status: Status.Completed }) CheckUnstarted();
@@ -375,8 +379,8 @@ sealed partial class Execution
         {
             var result = main.GetAwaiter().GetResult();
 
-            // The result would claim work that has not run. An instance that an earlier release has completed must still replay.
-            if (_skipped.HaveUnexpectedWork && _state.Status != Status.Completed) return new() { Type = EntryType.Ended, Status = Status.Canceled };
+            // The result could claim work that has not run. An instance that an earlier release has completed must still replay.
+            if (_staysCanceled && _state.Status != Status.Completed) return new() { Type = EntryType.Ended, Status = Status.Canceled };
             return new Entry { Type = EntryType.Ended, Status = Status.Completed, Value = result };
         }
         catch (OperationCanceledException) when (_cancellation.IsCancellationRequested)

@@ -93,6 +93,9 @@ sealed class Operation(OperationKind kind, string name)
     /// <summary>Gets or sets the running handler of an update.</summary>
     public Task<string>? Handler { get; set; }
 
+    /// <summary>Gets or sets whether that handler has returned in an earlier run of the code.</summary>
+    public bool HasReturned { get; set; }
+
     /// <summary>Gets how many of its limits have admitted the next attempt.</summary>
     public int Permits { get; private set; }
 

@@ -10,15 +10,11 @@ sealed class SkippedOperations
 
     public int Count { get; private set; }
 
-    /// <summary>Gets whether a step, a call or a child is among them, although the code has not passed a token that cancels it.</summary>
-    public bool HaveUnexpectedWork { get; private set; }
-
-    public void Add(Operation operation, bool hasToken)
+    public void Add(Operation operation)
     {
         var name = operation.ToString();
         _counts[name] = _counts.GetValueOrDefault(name) + 1;
         Count++;
-        HaveUnexpectedWork |= !hasToken && operation.Kind is OperationKind.Step or OperationKind.Call or OperationKind.Child;
     }
 
     /// <summary>Names the operations in the last entry of the instance.</summary>
