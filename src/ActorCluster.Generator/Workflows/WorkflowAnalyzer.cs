@@ -35,8 +35,9 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             // Several steps can reach the same method.
             var reported = new HashSet<(string, Location)>();
-            var skipped = new SkippedCompensations(code, new SourceBodies(end.Compilation, end.CancellationToken)).Check();
-            foreach (var problem in Check(code, statics).Concat(skipped))
+            var bodies = new SourceBodies(end.Compilation, end.CancellationToken);
+            var canceled = new SkippedCompensations(code, bodies).Check().Concat(new CanceledRaces(code, bodies).Check());
+            foreach (var problem in Check(code, statics).Concat(canceled))
                 if (reported.Add((problem.Id, problem.Location))) end.ReportDiagnostic(problem);
         });
     }
