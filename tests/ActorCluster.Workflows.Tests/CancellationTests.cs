@@ -262,6 +262,21 @@ public sealed class CancellationTests : WorkflowTest
     }
 
     [Fact]
+    public async Task Canceled_code_that_returns_without_awaiting_its_compensation_pauses()
+    {
+        await StartAsync(async (flow, input) =>
+        {
+            await Task.WhenAny(flow.Delay(Day));
+            var undo = flow.Step("undo", _ => NoteAsync("undo"), cancellation: CancellationToken.None);
+            return undo.IsCompleted ? await undo : input;
+        });
+
+        await Run.CancelAsync();
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "without awaiting the step 'undo'");
+    }
+
+    [Fact]
     public async Task A_history_in_which_an_earlier_release_has_completed_such_code_replays()
     {
         await StartAsync(async (flow, _) =>
@@ -315,13 +330,14 @@ public sealed class CancellationTests : WorkflowTest
             });
             return CompensateAsync(flow, flow.Delay(Day), "undone");
         });
-        var update = beginsAfterCancellation ? null : Run.UpdateAsync(new Decide());
+        var update = beginsAfterCancellation ? null : Test.Start(() => Run.UpdateAsync(new Decide()));
         Advance(1);
 
         await Run.CancelAsync();
         Advance(1);
 
-        var error = await Assert.ThrowsAsync<WorkflowUpdateException>(() => update ?? Run.UpdateAsync(new Decide()));
+        var error = await Assert.ThrowsAsync<WorkflowUpdateException>(
+            () => update is null ? Run.UpdateAsync(new Decide()) : Task.FromResult(update.Result));
         Assert.Contains("canceled", error.Message, StringComparison.Ordinal);
         await AssertStopsAsync(WorkflowStatus.Canceled);
     }
