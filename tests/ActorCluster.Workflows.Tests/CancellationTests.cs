@@ -320,6 +320,12 @@ public sealed class CancellationTests : WorkflowTest
     [InlineData(true)]
     public async Task An_update_whose_race_the_cancellation_ends_fails(bool beginsAfterCancellation)
     {
+        ChildCode = async (flow, input) =>
+        {
+            await flow.Delay(TimeSpan.FromSeconds(5));
+            await flow.Call("cancel", grains => grains.Workflow<Scripted>("a").CancelAsync());
+            return input;
+        };
         await StartAsync((flow, _) =>
         {
             flow.OnUpdate<Decide, string>(async _ =>
@@ -330,14 +336,11 @@ public sealed class CancellationTests : WorkflowTest
             });
             return CompensateAsync(flow, flow.Delay(Day), "undone");
         });
-        var update = beginsAfterCancellation ? null : Test.Start(() => Run.UpdateAsync(new Decide()));
-        Advance(1);
+        await Test.Workflow<ScriptedChild>("operator").StartAsync("");
+        Advance(beginsAfterCancellation ? 6 : 1);
 
-        await Run.CancelAsync();
-        Advance(1);
+        var error = await Assert.ThrowsAsync<WorkflowUpdateException>(() => Run.UpdateAsync(new Decide()));
 
-        var error = await Assert.ThrowsAsync<WorkflowUpdateException>(
-            () => update is null ? Run.UpdateAsync(new Decide()) : Task.FromResult(update.Result));
         Assert.Contains("canceled", error.Message, StringComparison.Ordinal);
         await AssertStopsAsync(WorkflowStatus.Canceled);
     }

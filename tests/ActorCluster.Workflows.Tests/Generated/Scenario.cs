@@ -64,7 +64,7 @@ sealed class Scenario
         return new Interpreter(flow, statement.Path, Witness, time, Cluster).RunPartsAsync(statement);
     }
 
-    /// <summary>Returns how many of its calls have taken effect when it is canceled.</summary>
+    /// <summary>Reports how many of its calls have taken effect when it is canceled.</summary>
     static async Task<string> CountAsync(WorkflowContext flow)
     {
         var calls = 0;
@@ -76,7 +76,8 @@ sealed class Scenario
         }
         catch (OperationCanceledException)
         {
-            return $"{calls}";
+            flow.SetStatus(calls);
+            return "canceled";
         }
     }
 
@@ -126,7 +127,7 @@ sealed class Scenario
     async Task CheckAsync(string result)
     {
         var grains = Cluster.Client();
-        var calls = await ResultOfAsync("canceled");
+        var calls = (await Assert.ThrowsAsync<WorkflowResultException>(() => ResultOfAsync("canceled"))).Info.CustomStatus;
         await Cluster.HealAsync();
         Assert.True(Witness.Violations.Count == 0, Witness.Violations.FirstOrDefault());
         Assert.True(result == string.Concat(_runs.Select(run => run.Predict())), $"The result is wrong: {result}");
@@ -140,7 +141,7 @@ sealed class Scenario
             Assert.NotNull(history);
             var outcomes = history.Entries.Where(e => e.Type is >= WorkflowEntryType.OperationCompleted and <= WorkflowEntryType.OperationCanceled);
             Assert.Distinct(outcomes.Select(entry => entry.Operation));
-            Assert.Equal((WorkflowStatus.Completed, 0), (history.Info.Status, history.Info.BufferedSignals));
+            Assert.Equal((id == "canceled" ? WorkflowStatus.Canceled : WorkflowStatus.Completed, 0), (history.Info.Status, history.Info.BufferedSignals));
         }
     }
 
