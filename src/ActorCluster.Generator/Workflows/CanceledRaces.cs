@@ -11,7 +11,7 @@ namespace ActorCluster.Generator.Workflows;
 /// </summary>
 sealed class CanceledRaces(ClassCode code, SourceBodies bodies)
 {
-    const string Message = "A cancellation also ends Task.WhenAny, and makes IsCompleted true, so a canceled instance would run this operation as "
+    const string Message = "A cancellation also ends Task.WhenAny, and sets IsCompleted, so a canceled instance would run this operation as "
         + "if the race had a result. Await the winner first, as in 'await await Task.WhenAny(…)'.";
 
     readonly Dictionary<(IOperation Body, bool IsUnchecked), bool> _functions = [];

@@ -341,7 +341,7 @@ sealed partial class Execution
         if (_runningUpdates > 0) FailCanceledUpdates();
         if (_captured is { } captured) IdentifyBegun(captured);
         if (_main is { IsCompleted: true } main) Ending ??= _skipped.AddTo(EndingOf(main));
-        if (Ending is { Type: EntryType.Started } or { Status: Status.Completed }) CheckUnstarted();
+        if (Ending is { Type: EntryType.Started } || _main is { IsCompletedSuccessfully: true }) CheckUnstarted();
         _begun.Clear();
         if (Ending is null && Open.Count == _runningUpdates) Stop(ForeignAwait);
     }
