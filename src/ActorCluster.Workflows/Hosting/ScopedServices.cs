@@ -13,6 +13,15 @@ static class ScopedServices
             .Select(parameter => (parameter, KeepsData(parameter, services, visited: []))),
     ];
 
+    /// <summary>Returns the types under which a scope has its contexts of Entity Framework.</summary>
+    public static IReadOnlyList<Type> ContextsIn(IServiceCollection services) =>
+    [
+        .. services.Where(service => service is { Lifetime: ServiceLifetime.Scoped, IsKeyedService: false })
+            .Where(service => EntityContexts.IsContext(service.ImplementationType ?? service.ServiceType))
+            .Select(service => service.ServiceType)
+            .Distinct(),
+    ];
+
     static bool IsPerScope(ServiceDescriptor service) => service.Lifetime != ServiceLifetime.Singleton;
 
     /// <summary>A transient service can be a unit of work too, or get one from its factory. Only HTTP clients are known to be neither.</summary>

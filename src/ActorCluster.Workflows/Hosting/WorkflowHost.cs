@@ -21,6 +21,9 @@ sealed record HostedWorkflow(WorkflowType Type, Func<IServiceProvider, Workflow>
     /// <summary>Gets the services of its constructor that are not singletons.</summary>
     public Lazy<IReadOnlyList<(Type Service, bool KeepsData)>> PerScope { get; init; } = new([]);
 
+    /// <inheritdoc cref="ScopedServices.ContextsIn"/>
+    public Lazy<IReadOnlyList<Type>> Contexts { get; init; } = new([]);
+
     public bool HasServicesPerScope => PerScope.Value.Count > 0;
 
     /// <summary>Gets whether a step could see what an earlier one has left in a service, such as a row that a <c>DbContext</c> tracks.</summary>

@@ -43,6 +43,7 @@ public static class WorkflowServices
         var code = new HostedWorkflow(type, scope => scope.GetRequiredService<TWorkflow>())
         {
             PerScope = new(() => ScopedServices.Of(type.Class, services)),
+            Contexts = new(() => ScopedServices.ContextsIn(services)),
         };
         return services.AddTransient<TWorkflow>().AddSingleton(code);
     }

@@ -9,7 +9,8 @@ namespace ActorCluster.Workflows;
 
 /// <summary>Runs one attempt of a step or a call, concurrently with its runner.</summary>
 sealed partial class Attempt(
-    WorkflowGrain grain, BackgroundWork work, string runId, Operation operation, RunnerMemory.Account memory, CaptureWatch watch) : IAttempt
+    WorkflowGrain grain, BackgroundWork work, string runId, Operation operation, RunnerMemory.Account memory, CaptureWatch watch,
+    EntityContexts? contexts) : IAttempt
 {
     /// <summary>A retry after an unknown outcome is safe, because only one transaction can settle a call.</summary>
     public static readonly StepOptions CallRetries = new() { MaxAttempts = int.MaxValue, RetryWhen = MaySucceedLater };
@@ -128,6 +129,7 @@ sealed partial class Attempt(
         _cancellation.Token.ThrowIfCancellationRequested();
         _isDeferred = (operation.Kind == OperationKind.Step && work.IsShuttingDown) || !memory.TryContinue();
         if (IsDeferred) return null;
+        contexts?.Watch();
         var key = StableIds.Of(runId, operation.Name, operation.Occurrence).ToString();
         var context = new StepContext(key, Number, _cancellation.Token) { Running = this };
         if (operation.Kind == OperationKind.Step) return await RunStepAsync(context);
@@ -174,6 +176,7 @@ sealed partial class Attempt(
         {
             outcome.Changed.Add(await watch.Owner.ChangesOfAsync(watch));
             if (outcome.Changed.Count > 0 && !watch.Discards) throw new InvalidOperationException(DescribeChange(outcome));
+            if (contexts?.FindUnsaved() is { } context) throw new InvalidOperationException(DescribeUnsaved(context));
             if (Body.Result is { } type) outcome.Value = Payload.Of(type).WriteResult(result);
             return outcome;
         }
@@ -187,6 +190,10 @@ sealed partial class Attempt(
     static string DescribeChange(Entry outcome) =>
         $"The {outcome.Describe()} has changed {CaptureWatch.Quote(outcome.Changed)}, or a parallel one has, and a replay would lack that change. "
         + "Return the value, and assign it after the await. Inject a client or a cache, or keep it in a [NonSerialized] field.";
+
+    string DescribeUnsaved(string context) =>
+        $"The {operation} has left unsaved changes or a transaction in its {context}, and the next step gets a new one. "
+        + "Save a unit of work in the step that fills it, or set DiscardsChanges on the step.";
 
     /// <summary>The code has succeeded, so a retry would only repeat the effect. The instance pauses instead.</summary>
     Entry Unstored(Exception error) => WorkflowLimits.IsTooLarge(error) && !grain.Host.IsStrict

@@ -130,14 +130,16 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
             if (operation.HasUnrecordedItem || (operation.Kind == OperationKind.Step && work.IsShuttingDown)) continue;
             if (operation.Kind == OperationKind.Step ? ++steps > grain.Host.Options.MaxStepsPerInstance : ++calls > MaxCalls) continue;
             if (AwaitsScope || execution.Watch(operation) is not { } watch) break;
-            if (code.NeedsScopePerStep && watch.HasServices && !_scope.TryUse())
+            var usesScope = code.NeedsScopePerStep && watch.HasServices;
+            if (usesScope && !_scope.TryUse())
             {
                 execution.Captured.End(watch);
                 AwaitsScope = true;
                 break;
             }
 
-            added.Add(new Attempt(grain, work, execution.RunId, operation, _memory, watch));
+            var contexts = usesScope && !watch.Discards ? _scope.NewContexts() : null;
+            added.Add(new Attempt(grain, work, execution.RunId, operation, _memory, watch, contexts));
             operation.Attempt = added[^1];
         }
 

@@ -14,6 +14,8 @@ sealed class ExecutionScope(WorkflowGrain grain, HostedWorkflow code)
     /// <summary>Gives the services to one attempt, unless another has had them.</summary>
     public bool TryUse() => !IsUsed && (IsUsed = true);
 
+    public EntityContexts NewContexts() => new(_scope!.Value.ServiceProvider, code.Contexts.Value);
+
     public Workflow CreateWorkflow()
     {
         _scope ??= grain.Host.Services.CreateAsyncScope();
