@@ -141,7 +141,8 @@ sealed class Scenario
             Assert.NotNull(history);
             var outcomes = history.Entries.Where(e => e.Type is >= WorkflowEntryType.OperationCompleted and <= WorkflowEntryType.OperationCanceled);
             Assert.Distinct(outcomes.Select(entry => entry.Operation));
-            Assert.Equal((id == "canceled" ? WorkflowStatus.Canceled : WorkflowStatus.Completed, 0), (history.Info.Status, history.Info.BufferedSignals));
+            var status = id == "canceled" ? WorkflowStatus.Canceled : WorkflowStatus.Completed;
+            Assert.Equal((status, 0), (history.Info.Status, history.Info.BufferedSignals));
         }
     }
 
