@@ -115,6 +115,7 @@ sealed class RaftCommands
                 + "issued again. To prevent that, take a backup of the recovered cluster and restore it into a new one.");
         }
 
+        if (recovered.Any(done => done.Group == GroupId.Coordinator)) identity.OutrankOtherCopies();
         identity.SaveView([]); // the saved view may contain decisions that the recovered log does not
         Tell(parsed, "Never start another replica of these groups again: empty the directories of all other nodes.");
         return ActorCtl.Done;

@@ -33,7 +33,42 @@ sealed partial class MembershipActor
     /// <summary>Records that another member has the given view. The restored table counts as current once it has caught up with that view.</summary>
     void OthersHave(ulong view)
     {
-        if (view >= _recalledView && _table.View >= view) _isRecalled = false;
+        if (_isRecalled && view >= _recalledView && _table.View >= view) Announce();
+    }
+
+    /// <summary>Begins to act on the table, which is current, and lets the cluster commit this process's incarnation.</summary>
+    void Announce()
+    {
+        if (_table.OldCopy is not null) return;
+        try
+        {
+            _store.Announce(mayBeginRecord: _table.Committed.Capability >= Capabilities.AnnouncedIncarnations);
+            _isRecalled = false;
+        }
+        catch (DiskFullException)
+        {
+            // An incarnation that is committed without this record would make the directory look old at its next start. The next gossip retries.
+            _service.LacksSpaceForView = true;
+            _keptView = 0;
+        }
+    }
+
+    /// <summary>
+    /// Keeps this process's incarnation out of gossip. If the leader committed it now, it would replace the record that exposes an old directory.
+    /// </summary>
+    void WithholdOwnIncarnation()
+    {
+        foreach (var observations in _unsent.Select(send => send.Message.Observations))
+            for (var i = observations.Count - 1; i >= 0; i--)
+                if (observations[i].Subject == _self.Uid) observations.RemoveAt(i);
+    }
+
+    /// <summary>Stops the node before it acts on the table that has exposed its directory.</summary>
+    void RejectOldCopy(OwnIncarnationIsOld old)
+    {
+        _store.UndoStart();
+        _service.Publish(old);
+        throw new InvalidOperationException(old.Why);
     }
 
     /// <summary>Saves the view in the background, at most once per second and once more when the node stops.</summary>

@@ -58,7 +58,7 @@ sealed partial class MembershipActor : IActor
         _clock = clock;
         _coordinator = coordinator;
         _self = self;
-        _table = new MemberTable(store.Uid);
+        _table = new MemberTable(store.Uid) { AnnouncedBefore = store.ClusterId.Length > 0 ? store.AnnouncedBefore : ulong.MaxValue };
         _gossip = new GossipEngine(_table, random, _options.Gossip);
         _quarantine = new QuarantineList((long)_options.Quarantine.TotalMilliseconds);
         _forming = null!;
@@ -186,7 +186,7 @@ sealed partial class MembershipActor : IActor
 
         if (_quarantine.Nodes.Count > 0) _quarantine.Tick(now);
         if (_claimed.ToOutdo(_table, _self, now) is { } claimed) RaiseIncarnation(above: claimed);
-        if (_coordinator.IsLeader) _isRecalled = false;
+        if (_coordinator.IsLeader || !_isRecalled) Announce();
         if (!_isRecalled) RejoinIfRemoved();
         CheckLoad(now);
         RequestJoin(context, now);
@@ -311,6 +311,7 @@ sealed partial class MembershipActor : IActor
     /// <summary>Runs after every message and publishes any changes to readers, the probe actor, peers and the event stream.</summary>
     void Publish(IContext context)
     {
+        if (_table.OldCopy is { } old) RejectOldCopy(old);
         var snapshot = _table.Snapshot;
         var changed = !ReferenceEquals(snapshot, _published);
         if (changed)
@@ -327,6 +328,7 @@ sealed partial class MembershipActor : IActor
         if (changed || _wasRecalled != _isRecalled) _service.Publish(snapshot, _isRecalled);
         _wasRecalled = _isRecalled;
         if (changed && _probe is not null) context.Send(_probe, new WatchMembers(snapshot, _self.Incarnation));
+        if (_isRecalled) WithholdOwnIncarnation();
         foreach (var send in _unsent) _links.Send(send.Address, send.Message);
         _unsent.Clear();
         foreach (var happened in events)
@@ -336,7 +338,6 @@ sealed partial class MembershipActor : IActor
         }
 
         if (Capabilities.Refusal(_self, _table.Committed.Capability) is { } tooOld) throw new InvalidOperationException(tooOld);
-        if (events.Find(static e => e is OwnIncarnationIsOld) is OwnIncarnationIsOld old) throw new InvalidOperationException(old.Why);
     }
 
     /// <summary>

@@ -23,6 +23,9 @@ public sealed class NodeIdentityStore : IDisposable
     const string LeavingName = "leaving";
     const string LogDirectory = "log";
 
+    /// <summary>An upper bound on the starts of a node that an old copy of its directory has missed.</summary>
+    const ulong MaxMissedStarts = 1 << 20;
+
     readonly object _gate = new();
     readonly IDisposable _lock;
     readonly AtomicFile _identity;
@@ -30,6 +33,9 @@ public sealed class NodeIdentityStore : IDisposable
     readonly AtomicFile _view;
     readonly AtomicFile _leaving;
     ulong _incarnation;
+
+    /// <summary>The highest incarnation that was announced from this directory, or null if every one counts, as below capability level 11.</summary>
+    ulong? _announced;
     string _clusterId = "";
     byte[] _formingState = [];
     bool _closed;
@@ -78,6 +84,12 @@ public sealed class NodeIdentityStore : IDisposable
     /// <summary>Gets whether an earlier process began a leave because it was stopping, and no process has canceled that leave since.</summary>
     internal bool WasLeavingForStop { get; private set; }
 
+    /// <summary>
+    /// Gets the highest incarnation that earlier processes on this directory have announced to the cluster. Unlike <see cref="Incarnation"/>, it does
+    /// not rise with a start that fails, so a cluster that has committed a higher one has seen a later state of this directory.
+    /// </summary>
+    internal ulong AnnouncedBefore { get; private set; }
+
     /// <summary>Is this the data directory of a node?</summary>
     public static bool Exists(IFileSystem files, string directory) => files.FileExists(Path.Combine(directory, IdentityName));
 
@@ -114,9 +126,32 @@ public sealed class NodeIdentityStore : IDisposable
     {
         lock (_gate)
         {
-            SaveIdentity(Math.Max(_incarnation, above) + 1, _clusterId);
+            var raised = Math.Max(_incarnation, above) + 1;
+            SaveIdentity(raised, _clusterId, _announced == _incarnation ? raised : _announced);
             return _incarnation;
         }
+    }
+
+    /// <summary>Makes this directory the node's newest one after a forced recovery, even if the cluster has rejected it as an old copy.</summary>
+    public void OutrankOtherCopies()
+    {
+        lock (_gate) SaveIdentity(_incarnation + MaxMissedStarts, _clusterId, announced: null);
+    }
+
+    /// <summary>Durably records that this process is about to announce its incarnation, which the cluster may then commit.</summary>
+    /// <param name="mayBeginRecord">Whether the cluster's capability level allows the record in a directory that has none yet.</param>
+    internal void Announce(bool mayBeginRecord)
+    {
+        lock (_gate)
+        {
+            if (_announced is null ? mayBeginRecord : _announced < _incarnation) SaveIdentity(_incarnation, _clusterId, _incarnation);
+        }
+    }
+
+    /// <summary>Takes back this start, because the directory is an old copy. The next start is then rejected in the same way.</summary>
+    internal void UndoStart()
+    {
+        lock (_gate) SaveIdentity(AnnouncedBefore, _clusterId, _announced is null ? null : AnnouncedBefore);
     }
 
     /// <summary>Durably assigns the node to a cluster. The id can be set only once; setting the same id again has no effect.</summary>
@@ -130,7 +165,7 @@ public sealed class NodeIdentityStore : IDisposable
         {
             if (_clusterId == clusterId) return;
             Invariant.Check(_clusterId.Length == 0, $"the node belongs to cluster {_clusterId} and cannot change to {clusterId}");
-            SaveIdentity(_incarnation, clusterId);
+            SaveIdentity(_incarnation, clusterId, _announced);
         }
     }
 
@@ -181,6 +216,7 @@ public sealed class NodeIdentityStore : IDisposable
                 Uid = new NodeUid(reader.ReadUInt64());
                 _incarnation = reader.ReadUInt64();
                 _clusterId = reader.ReadString();
+                if (reader.BaseStream.Position < content.Length) _announced = reader.ReadUInt64();
             });
             if (Uid.IsNone) throw new FileDamagedException(IdentityName, "it contains no node uid");
         }
@@ -196,17 +232,20 @@ public sealed class NodeIdentityStore : IDisposable
         _formingState = _forming.Read() ?? [];
         LastView = _view.Read() ?? [];
         WasLeavingForStop = _leaving.Read() is { Length: > 0 };
-        SaveIdentity(_incarnation + 1, _clusterId);
+        AnnouncedBefore = _announced ?? _incarnation;
+        SaveIdentity(_incarnation + 1, _clusterId, _announced);
     }
 
-    void SaveIdentity(ulong incarnation, string clusterId)
+    void SaveIdentity(ulong incarnation, string clusterId, ulong? announced)
     {
         _identity.Write(Encode(writer =>
         {
             writer.Write(Uid.Value);
             writer.Write(incarnation);
             writer.Write(clusterId);
+            if (announced is { } known) writer.Write(known);
         }));
+        _announced = announced;
         _incarnation = incarnation;
         _clusterId = clusterId;
     }

@@ -125,5 +125,29 @@ public class NodeIdentityStoreTests
         Assert.Contains("missing", Assert.Throws<FileDamagedException>(Open).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Only_a_start_that_was_announced_counts_once_the_record_has_begun()
+    {
+        Assert.Equal(0ul, Start(store => store.Announce(mayBeginRecord: false)));
+        Assert.Equal(1ul, Start(_ => { }));
+        Assert.Equal(2ul, Start(store => store.UndoStart()));
+        Assert.Equal(2ul, Start(store => store.Announce(mayBeginRecord: true)));
+        Assert.Equal(3ul, Start(store => store.RaiseIncarnation()));
+        Assert.Equal(3ul, Start(store =>
+        {
+            store.Announce(mayBeginRecord: false);
+            Assert.Equal(7ul, store.RaiseIncarnation());
+        }));
+        Assert.Equal(7ul, Start(store => store.OutrankOtherCopies()));
+        Assert.InRange(Start(_ => { }), 1_000_000ul, MemberRules.MaxNumber);
+
+        ulong Start(Action<NodeIdentityStore> run)
+        {
+            using var store = Open();
+            run(store);
+            return store.AnnouncedBefore;
+        }
+    }
+
     NodeIdentityStore Open() => NodeIdentityStore.Open(_disk, "/node", _random);
 }

@@ -205,6 +205,23 @@ public class MembershipScenarios
         Assert.Equal((1UL, 7UL), (old.Own, old.Known));
     }
 
+    [Theory]
+    [InlineData(6, false, true)]
+    [InlineData(6, true, true)]
+    [InlineData(7, false, false)]
+    [InlineData(7, true, false)]
+    public void NodeWithAHigherIncarnation_IsAnOldCopy_IfItsDirectoryNeverAnnouncedTheCommittedOne(ulong announced, bool isRemoved, bool isOld)
+    {
+        var coordinator = Coordinator(1, 2, 3);
+        coordinator.Decide(c => c.Update = Node(2, 7));
+        if (isRemoved) coordinator.Decide(c => c.Remove = new RemoveDecision { Uid = 2, Incarnation = 7 });
+        var (table, self) = (new MemberTable(Uid(2)) { AnnouncedBefore = announced }, Node(2, 20));
+        self.SystemId = "after many failed starts";
+        table.SetSelf(self);
+        table.ApplySnapshot(coordinator.View);
+        Assert.Equal(isOld, table.OldCopy is not null);
+    }
+
     [Fact]
     public void NodeWhoseTwinIsCommittedUnderTheSameIncarnation_LearnsIt_AndTheTwinDoesNot()
     {

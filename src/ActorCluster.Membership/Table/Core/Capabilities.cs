@@ -150,6 +150,9 @@ public static class Capabilities
     /// <summary>The level from which every retry of a handler continues its first run, also after the handler's own exception.</summary>
     internal const uint ContinuedRuns = 11;
 
+    /// <summary>The level from which a data directory records the last incarnation that it has announced.</summary>
+    internal const uint AnnouncedIncarnations = 11;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

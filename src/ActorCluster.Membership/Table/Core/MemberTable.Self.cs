@@ -12,6 +12,15 @@ public sealed partial class MemberTable
     /// <summary>The reason that this node can communicate but not work, or an empty string while it can work.</summary>
     string _standstill = "";
 
+    /// <summary>Whether this process has been the committed one, which proves that its directory was current when it started.</summary>
+    bool _wasCommitted;
+
+    /// <summary>Gets the highest incarnation that earlier processes on this node's data directory have announced.</summary>
+    internal ulong AnnouncedBefore { get; init; } = ulong.MaxValue;
+
+    /// <summary>Gets the evidence that this node's data directory is an old copy, or null if there is none.</summary>
+    internal OwnIncarnationIsOld? OldCopy { get; private set; }
+
     /// <summary>Sets the node's own information for its current incarnation.</summary>
     public void SetSelf(NodeInfo node)
     {
@@ -77,13 +86,19 @@ public sealed partial class MemberTable
 
     void AddSelfObservation()
     {
-        if (_selfInfo is not { } node || !_records.TryGetValue(self.Value, out var record) || record.State == MemberState.Removed) return;
-        if (record.Node.Incarnation > node.Incarnation || MemberRules.AreCopies(record.Node, node))
+        if (_selfInfo is not { } node || !_records.TryGetValue(self.Value, out var record)) return;
+        _wasCommitted |= IsCommittedProcess;
+
+        // This also applies to a removed node, which would rejoin with its old votes.
+        var ranElsewhere = !_wasCommitted && record.Node.Incarnation > AnnouncedBefore;
+        var isRemoved = record.State == MemberState.Removed;
+        if (ranElsewhere || (!isRemoved && (record.Node.Incarnation > node.Incarnation || MemberRules.AreCopies(record.Node, node))))
         {
-            _events.Add(new OwnIncarnationIsOld(node.Incarnation, record.Node.Incarnation) { Address = record.Node.Address });
+            _events.Add(OldCopy = new OwnIncarnationIsOld(node.Incarnation, record.Node.Incarnation) { Address = record.Node.Address });
             return;
         }
 
+        if (isRemoved) return;
         var reachability = _standstill.Length > 0 ? Reachability.ObservedUnreachable : Reachability.Reachable;
         var known = _observations.Find(self.Value);
         if (known is not null && known.Incarnation == node.Incarnation && known.Reachability == reachability && node.Equals(known.Node)) return;

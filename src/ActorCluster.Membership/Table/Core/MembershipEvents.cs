@@ -77,7 +77,7 @@ public sealed record LogGoesOn : MembershipEvent;
 public sealed record OwnIncarnationDoubted(ulong Own, ulong Claimed, NodeUid Observer, string Evidence) : MembershipEvent;
 
 /// <summary>
-/// Raised when the coordinator group has committed another process for this data directory, with the same or a newer incarnation. Either two
+/// Raised when the coordinator group has committed another process for this node, which did not run on this data directory. Either two
 /// processes are using copies of the directory, or it was restored from an old copy. The node must stop.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -88,8 +88,7 @@ public sealed record OwnIncarnationIsOld(ulong Own, ulong Known) : MembershipEve
 
     /// <summary>Gets a human-readable description of what happened and what to do.</summary>
     public string Why =>
-        $"the cluster knows incarnation {Known} of this node's uid at {Address}, and this process is incarnation {Own}: "
+        $"the cluster knows incarnation {Known} of this node's uid at {Address}, which did not run on this directory: "
             + $"its data directory is a copy, or was restored from an old one. "
-            +
-        "Empty this directory so that the node gets a new identity; its votes and its log are older than those of the other process";
+            + "Empty this directory so that the node gets a new identity; its votes and its log are older than those of the other process";
 }
