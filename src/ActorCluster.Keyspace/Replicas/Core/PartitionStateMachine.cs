@@ -24,6 +24,9 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
 
     readonly IPartitionPart[] _parts;
     readonly Splits _splits = new();
+
+    /// <summary>The cleanups that have not finished since the last split. A finished one would start over if it were called again.</summary>
+    readonly List<Func<int, bool>> _cleanups = [];
     volatile SessionTable _sessions = new();
     KeyUpdater _keys;
     IdempotencyTable _answered = new();
@@ -298,6 +301,7 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
         foreach (var part in restored.Parts) part.Complete();
         foreach (var part in restored.HasLeftovers ? _parts : []) part.HideLeftovers(restored.Place.Range);
         _splits.Become(restored.Place, restored.Carried, restored.HasLeftovers);
+        BeginCleanup();
         Settle();
         Measure();
         Observer?.Restored(Version, ClockMs);
@@ -315,8 +319,8 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
         Journal?.IsPaused = true;
         if (HasLeftovers)
         {
-            hasMore = Store.Tidy(Place.Range, atMost);
-            foreach (var part in _parts) hasMore |= part.Tidy(atMost);
+            _cleanups.RemoveAll(tidy => !tidy(atMost));
+            hasMore = _cleanups.Count > 0;
             if (!hasMore) _splits.IsTidy();
         }
 
@@ -324,6 +328,14 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
         Journal?.IsPaused = false;
         Measure();
         return hasMore;
+    }
+
+    void BeginCleanup()
+    {
+        Store.TidyFromStart();
+        _cleanups.Clear();
+        _cleanups.Add(atMost => Store.Tidy(Place.Range, atMost));
+        foreach (var part in _parts) _cleanups.Add(part.Tidy);
     }
 
     /// <summary>Propagates a change of the partition's position in the keyspace.</summary>
@@ -476,7 +488,7 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
         var answered = _answered.CaptureFor(split.DividesReplies ? gone : HashRange.All);
         var splitOff = PartitionSnapshots.SplitOff(this, place, state, keys, parts, answered);
         if (split.DividesReplies) _answered.Keep(kept);
-        Store.TidyFromStart();
+        BeginCleanup();
         Leased.Keep(kept);
         if (!kept.Contains(LeaseIds.HomeHash)) Leases = new LeaseTable();
         _splits.SharesFiles = split.SharesFiles;
