@@ -405,6 +405,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     void MakeCluster()
     {
+        var forming = _options.Membership.Forming;
         var settings = _options.Membership with
         {
             HttpAddress = _options.AdvertisedHttp,
@@ -413,6 +414,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             LogStalledFor = () => _member.LogStalledFor,
             IsDiskless = _options.IsInMemory,
             HasBackup = !string.IsNullOrEmpty(_options.BackupTo),
+            Forming = forming with { FormsAtOnce = forming.FormsAtOnce || _setup.FormsAtOnce || _setup.IsDevelopment },
         };
         _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part, new ArchivePart(), new ApplicationBuildsPart()]);
         _rows = new NodeRowStores(_options, _setup, Memory, _member, Fail);

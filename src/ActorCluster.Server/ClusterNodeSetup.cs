@@ -62,6 +62,12 @@ public sealed record ClusterNodeSetup
     /// <summary>Gets whether a developer runs the node, whose debugger kills it without any fault of its grains.</summary>
     internal bool IsDevelopment { get; init; }
 
+    /// <summary>
+    /// Gets whether an empty node that can form a cluster alone does so without listening for members first. The variable is set by
+    /// <c>actorctl dev</c>, and for the tests of this repository, which start hundreds of single nodes, many of them as processes.
+    /// </summary>
+    internal bool FormsAtOnce { get; init; } = Environment.GetEnvironmentVariable("DOTNET_ACTORCLUSTER_FORMS_AT_ONCE") == "1";
+
     /// <summary>Gets whether the node takes its wall clock as it is, for a test that stops that clock while its timers run.</summary>
     internal bool TrustsClock { get; init; }
 

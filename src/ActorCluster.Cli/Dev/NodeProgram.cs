@@ -43,6 +43,7 @@ static class NodeProgram
         };
         foreach (var variable in start.Environment.Keys.Where(name => name.StartsWith("ACTORCLUSTER_", StringComparison.OrdinalIgnoreCase)).ToArray())
             start.Environment.Remove(variable);
+        start.Environment["DOTNET_ACTORCLUSTER_FORMS_AT_ONCE"] = "1"; // A development cluster has no members elsewhere to listen for.
         foreach (var (name, value) in variables) start.Environment[name] = value;
         return start;
     }

@@ -18,6 +18,12 @@ sealed partial class MembershipActor : IActor
     /// <summary>The interval between measurements of the node's load. Each measurement is the average over this interval.</summary>
     public const long LoadEveryMs = 30_000;
 
+    /// <summary>
+    /// The interval at which a member contacts the addresses where an empty node may be listening. The first message only reopens the link, so two
+    /// must fit into <see cref="FormingTiming.LookMs"/>.
+    /// </summary>
+    const long ContactStrangersEveryMs = 750;
+
     static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(50);
 
     readonly MembershipService _service;
@@ -79,7 +85,9 @@ sealed partial class MembershipActor : IActor
             case Stopping or Restarting: _timer?.Dispose(); return;
             case Tick: OnTick(context); break;
             case GossipMessage gossip when WellFormed.Is(gossip): OnGossip(context, gossip); break;
-            case FormingMessage forming when WellFormed.Is(forming): Act(context, _forming.Receive(forming, _clock.NowMs)); break;
+            case FormingMessage forming when WellFormed.Is(forming) && MayRespondTo(forming):
+                Act(context, _forming.Receive(forming, _clock.NowMs));
+                break;
             case JoinRequest join when WellFormed.Is(join.Node): OnJoinRequest(context, join); break;
             case JoinReply reply when WellFormed.Is(reply): OnJoinReply(context, reply); break;
             case LeaveRequest leave: OnLeaveRequest(context, leave); break;
@@ -124,6 +132,7 @@ sealed partial class MembershipActor : IActor
         };
         var restored = _store.FormingState.Length == 0 ? null : FormingState.Parser.ParseFrom(_store.FormingState.Span);
         _forming = new FormingNode(_self, settings, _service.Seeds.Addresses, _store.ClusterId, restored, _random, _options.Forming);
+        _forming.SetWallClock(_clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
         if (_forming.Formed is { } formed) BeFirstMember(context, formed);
         else if (_store.ClusterId.Length > 0) Belong(_store.ClusterId);
         RecallView();
@@ -178,6 +187,7 @@ sealed partial class MembershipActor : IActor
         _quiet.Observe(IsSettled(now), now);
         if (_table.ClusterId.Length == 0) _ = _service.Seeds.LookAgainAsync();
         _forming.SetSeeds(_service.Seeds.Addresses, _service.Seeds.IsComplete);
+        _forming.SetWallClock(_clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
         Act(context, _forming.Tick(now));
         ReportForming(now);
         if (_stop is { } stop && (stop.Waiting.Count == 0 || now >= stop.Deadline)) Stopped(context, stop);
@@ -227,7 +237,7 @@ sealed partial class MembershipActor : IActor
 
     /// <summary>
     /// Looks for the cluster at the seeds and at the initial members' addresses: frequently while this node hears from no member, and occasionally
-    /// otherwise.
+    /// otherwise. This also reaches a seed that has lost its disk, before it forms another cluster.
     /// </summary>
     void ContactStrangers(long now)
     {
@@ -235,7 +245,12 @@ sealed partial class MembershipActor : IActor
         if (alone) _ = _service.Seeds.LookAgainAsync();
         else _service.Seeds.Answered();
         if (!alone && now < _nextStrangers) return;
-        _nextStrangers = now + 2000;
+        if (now >= _nextStrangers)
+        {
+            _nextStrangers = now + ContactStrangersEveryMs;
+            ContactRemoved();
+        }
+
         var addresses = _service.Seeds.Addresses.Concat(_forming.Formed?.Members.Select(m => m.Address) ?? [])
             .Where(a => a != _self.Address && !_quarantine.Holds(a) && (alone || _table.Snapshot.FindByAddress(a) is not { IsActive: true }))
             .Distinct(StringComparer.Ordinal);
@@ -244,7 +259,13 @@ sealed partial class MembershipActor : IActor
 
     void OnGossip(IContext context, GossipMessage gossip)
     {
-        if (_table.ClusterId.Length == 0) return; // A blank node must form or join a cluster first.
+        if (_table.ClusterId.Length == 0)
+        {
+            Act(context, _forming.ContactedBy(gossip.Sender));
+            return;
+        }
+
+        StopIfSecondCluster(gossip);
         var isOurs = string.Equals(gossip.ClusterId, _table.ClusterId, StringComparison.Ordinal);
         if (isOurs) _service.Directory.Learn(gossip.Sender);
         Confirm(context, gossip);
@@ -329,6 +350,7 @@ sealed partial class MembershipActor : IActor
         _wasRecalled = _isRecalled;
         if (changed && _probe is not null) context.Send(_probe, new WatchMembers(snapshot, _self.Incarnation));
         if (_isRecalled) WithholdOwnIncarnation();
+        ClaimMissingMembers();
         foreach (var send in _unsent) _links.Send(send.Address, send.Message);
         _unsent.Clear();
         foreach (var happened in events)

@@ -21,6 +21,7 @@ public sealed class NodeIdentityStore : IDisposable
     const string FormingName = "forming";
     const string ViewName = "view";
     const string LeavingName = "leaving";
+    const string SecondClusterName = "second-cluster";
     const string LogDirectory = "log";
 
     /// <summary>An upper bound on the starts of a node that an old copy of its directory has missed.</summary>
@@ -32,6 +33,7 @@ public sealed class NodeIdentityStore : IDisposable
     readonly AtomicFile _forming;
     readonly AtomicFile _view;
     readonly AtomicFile _leaving;
+    readonly AtomicFile _secondCluster;
     ulong _incarnation;
 
     /// <summary>The highest incarnation that was announced from this directory, or null if every one counts, as below capability level 11.</summary>
@@ -47,6 +49,7 @@ public sealed class NodeIdentityStore : IDisposable
         _forming = new AtomicFile(files, Path.Combine(directory, FormingName));
         _view = new AtomicFile(files, Path.Combine(directory, ViewName));
         _leaving = new AtomicFile(files, Path.Combine(directory, LeavingName));
+        _secondCluster = new AtomicFile(files, Path.Combine(directory, SecondClusterName));
     }
 
     public NodeUid Uid { get; private set; }
@@ -201,6 +204,17 @@ public sealed class NodeIdentityStore : IDisposable
         }
     }
 
+    /// <summary>Durably marks the directory as one of a second cluster, so that no node starts on it until an operator has decided.</summary>
+    /// <returns>The reason, followed by the remedies.</returns>
+    internal string MarkSecondCluster(string reason)
+    {
+        var message = $"{reason}. Empty the data directories of the younger cluster, and its nodes join the older one without the writes that they "
+            + $"have accepted. To keep the younger cluster instead, stop all nodes of the older one, and delete the file '{SecondClusterName}' "
+            + "from each data directory";
+        lock (_gate) _secondCluster.Write(Encoding.UTF8.GetBytes(message));
+        return message;
+    }
+
     public void Dispose()
     {
         lock (_view) _closed = true;
@@ -209,6 +223,7 @@ public sealed class NodeIdentityStore : IDisposable
 
     void Load(IFileSystem files, string directory, IRandomSource random)
     {
+        if (_secondCluster.Read() is { } why) throw new SecondClusterException(Encoding.UTF8.GetString(why));
         if (_identity.Read() is { } content)
         {
             Decode(content, IdentityName, reader =>

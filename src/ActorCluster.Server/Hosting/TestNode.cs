@@ -22,6 +22,7 @@ sealed class TestNode(IServiceProvider services) : IPostConfigureOptions<ActorCl
         options.Advertise = null;
         options.Seeds = [options.Listen];
         options.Expect = 1;
+        options.Membership = options.Membership with { Forming = options.Membership.Forming with { FormsAtOnce = true } };
         options.DataDirectory = "test-node"; // on the in-memory disk
         options.BackupTo = null;
         options.Http = options.DynamoDb = options.LegacyKeyValueApi = options.LegacyRaftApi = options.LegacyTableApi = null;

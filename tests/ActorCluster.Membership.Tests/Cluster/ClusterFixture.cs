@@ -17,10 +17,11 @@ sealed class ClusterFixture : IAsyncDisposable
     /// <summary>Rotates the addresses, so that each node that starts from now on takes the previous address of the node after it.</summary>
     public void Rotate() => _ports = [.. _ports[1..], _ports[0]];
 
-    public async Task<ClusterNode> StartAsync(int index, int expect = 3, Actors.MembershipOptions? options = null, string[]? seeds = null)
+    public async Task<ClusterNode> StartAsync(
+        int index, int expect = 3, Actors.MembershipOptions? options = null, string[]? seeds = null, bool listens = false)
     {
         var node = await ClusterNode.StartAsync(
-            $"node-{index}", DirectoryOf(index), _ports[index], seeds ?? (expect == 1 ? [Seeds[index]] : Seeds), expect, options);
+            $"node-{index}", DirectoryOf(index), _ports[index], seeds ?? (expect == 1 ? [Seeds[index]] : Seeds), expect, options, listens);
         _nodes.Add(node);
         return node;
     }

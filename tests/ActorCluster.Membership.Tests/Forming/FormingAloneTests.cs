@@ -9,10 +9,27 @@ public class FormingAloneTests
     [Theory]
     [InlineData()]
     [InlineData("a:1")]
-    public void ANodeWithoutOtherSeeds_FormsAtOnce(params string[] seeds)
+    public void ANodeWithoutOtherSeeds_FormsOnceItHasListenedForMembers(params string[] seeds)
     {
-        var node = Blank(1, "a:1", seeds);
-        Assert.Single(Run(node, 0).OfType<ClusterFormed>());
+        var node = Blank(1, "a:1", new FormingTiming(), seeds);
+        Assert.Empty(Run(node, 0).OfType<ClusterFormed>());
+        Assert.Empty(Run(node, 2999).OfType<ClusterFormed>());
+        Assert.Single(Run(node, 3000).OfType<ClusterFormed>());
+        Assert.Single(Run(Blank(1, "a:1", seeds), 0).OfType<ClusterFormed>());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void ANodeThatAMemberContacts_FormsOnlyIfThatMemberDoesNotExpectIt(bool isExpected)
+    {
+        var node = Blank(1, "a:1", new FormingTiming(), "a:1");
+        var member = new NodeInfo { Uid = 2, Incarnation = 1, Name = "b", Address = "b:1" };
+        Run(node, 0);
+        var hello = Assert.IsType<SendForming>(Assert.Single(node.ContactedBy(member))).Message;
+        var ofMember = new FormingNode(member, hello.Hello.Settings, ["a:1"], "older", null, new Xoshiro256(2));
+        if (isExpected) node.Receive(Assert.IsType<SendForming>(Assert.Single(ofMember.Receive(hello, 1))).Message, 2);
+        Assert.Equal(!isExpected, Run(node, 60_000).OfType<ClusterFormed>().Any());
     }
 
     [Fact]
@@ -90,8 +107,11 @@ public class FormingAloneTests
         return all;
     }
 
-    static FormingNode Blank(ulong uid, string address, params string[] seeds) => new(
+    static FormingNode Blank(ulong uid, string address, params string[] seeds) =>
+        Blank(uid, address, new FormingTiming { FormsAtOnce = true }, seeds);
+
+    static FormingNode Blank(ulong uid, string address, FormingTiming timing, params string[] seeds) => new(
         new NodeInfo { Uid = uid, Incarnation = 1, Name = address, Address = address },
         new FormingSettings { Expect = 1, Partitions = 16, ReplicationFactor = 3 },
-        seeds, "", null, new Xoshiro256(uid));
+        seeds, "", null, new Xoshiro256(uid), timing);
 }

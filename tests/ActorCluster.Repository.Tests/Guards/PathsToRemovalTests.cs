@@ -69,6 +69,8 @@ public partial class PathsToRemovalTests
             OwnFault + "; replicas of a group are believed to be late, lost and repeated, but not to forge"),
         ("ActorCluster.Raft/Replicas/RaftGroupActor.cs", "_host.Fail(new IOException", OwnFault),
         ("ActorCluster.Membership/Coordination/CoordinatorDriver.cs", "service.Fail(task.Exception)", OwnFault),
+        ("ActorCluster.Membership/Service/MembershipActor.LostDisks.cs", "_service.Fail(new InvalidOperationException(message))",
+            "the leader of an older cluster with a quorum has a member with the name and address of a founder of this one (LostDisksTests)"),
         ("ActorCluster.Membership/Service/StopLeave.cs", "service.Fail(e)", OwnFault),
         ("ActorCluster.Membership/Service/MembershipActor.Recall.cs", "the disk failed a write", OwnFault),
         ("ActorCluster.Membership/Service/MembershipService.cs", "Fail(error);", OwnFault

@@ -31,9 +31,9 @@ sealed class Binder(
     /// <summary>
     /// Gets a value that indicates whether the node may form a cluster. A cluster may already exist or be forming, so every seed is contacted first.
     /// A node that can form a cluster alone does so only if it is the first seed, so that only one of several such nodes forms it and the others
-    /// join.
+    /// join. It also listens first, because it may be the first node of a grown cluster and have lost its disk.
     /// </summary>
-    public bool MayForm => (seeds.AreAllHeard || clock.HasLookedAround) && (Expect > 1 || seeds.IsSelfFirst);
+    public bool MayForm => (seeds.AreAllHeard || clock.HasLookedAround) && (Expect > 1 || (seeds.IsSelfFirst && clock.HasListened));
 
     public void Choose()
     {

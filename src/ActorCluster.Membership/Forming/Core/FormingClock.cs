@@ -7,6 +7,12 @@ sealed class FormingClock(FormingTiming timing)
 
     public long Now { get; private set; }
 
+    /// <summary>Gets or sets the wall clock, which only dates a new cluster.</summary>
+    public long UnixMs { get; set; }
+
+    /// <summary>Gets a value that indicates whether a node that can form a cluster alone has given members enough time to contact it.</summary>
+    public bool HasListened => timing.FormsAtOnce || HasLookedAround;
+
     /// <summary>Gets a value that indicates whether discovery has run long enough to stop waiting for seeds that have not responded.</summary>
     public bool HasLookedAround => _began is { } began && Now - began >= timing.LookMs;
 

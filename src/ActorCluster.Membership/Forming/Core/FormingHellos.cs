@@ -26,6 +26,9 @@ sealed class FormingHellos(
         foreach (var address in new SortedSet<string>(seeds.Others.Concat(contacts.Addresses), StringComparer.Ordinal)) Send(address, 0, address);
     }
 
+    /// <summary>Asks a member whose gossip has reached this blank node whether its cluster expects this node.</summary>
+    public void AskContacting(NodeInfo member) => Send(member.Address, member.Uid, member.Address, wasContacted: true);
+
     /// <summary>Handles a hello message.</summary>
     /// <returns>True if the sender is a node that this node can form a cluster with.</returns>
     public bool Receive(NodeInfo from, FormingHello hello)
@@ -48,6 +51,7 @@ sealed class FormingHellos(
         if (hello.ClusterId.Length > 0)
         {
             cluster.Find();
+            if (settings.Expect == 1 && seeds.IsSelfFirst) refusals.MeetCluster(from, hello.ClusterId);
             contacts.Remove(from.Uid);
             outbox.Add(new ClusterFound(hello.ClusterId, from.Address));
             return false;
@@ -92,10 +96,17 @@ sealed class FormingHellos(
 
     void Answer(NodeInfo to, FormingHello hello) => Send(to.Address, to.Uid, hello.Called, isAnswer: true);
 
-    void Send(string address, ulong to, string called, bool isAnswer = false)
+    void Send(string address, ulong to, string called, bool isAnswer = false, bool wasContacted = false)
     {
-        var hello =
-            new FormingHello { Settings = settings, ClusterId = cluster.Id, Answer = isAnswer, Binding = record.Durable.Binding, Called = called };
+        var hello = new FormingHello
+        {
+            Settings = settings,
+            ClusterId = cluster.Id,
+            Answer = isAnswer,
+            Binding = record.Durable.Binding,
+            Called = called,
+            WasContacted = wasContacted,
+        };
         if (cluster.IsBlank) hello.Known.Add(contacts.Present.Select(c => c.Node).Take(FormingContacts.Most));
         outbox.Add(new SendForming(address, new FormingMessage { From = self, To = to, Hello = hello }));
     }

@@ -89,6 +89,19 @@ public sealed class FormingNode
     /// <summary>Replaces the seeds. They are not all known while one of the seed sources has yet to respond.</summary>
     public void SetSeeds(IReadOnlyList<string> seeds, bool areAllKnown) => _seeds.Set(seeds, areAllKnown);
 
+    /// <summary>Sets the wall clock, which dates a new cluster.</summary>
+    internal void SetWallClock(long unixMs) => _clock.UnixMs = unixMs;
+
+    /// <summary>
+    /// Handles gossip that has reached this node while it is blank. Only a node that can form a cluster alone follows it. Several empty nodes are
+    /// usually a new cluster for a restore, which a surviving node of the old one must not hold up.
+    /// </summary>
+    internal IReadOnlyList<FormingOutput> ContactedBy(NodeInfo member)
+    {
+        if (_expect == 1 && _cluster.IsBlank) _hellos.AskContacting(member);
+        return Flush();
+    }
+
     /// <summary>Advances time.</summary>
     public IReadOnlyList<FormingOutput> Tick(long nowMs)
     {
@@ -152,6 +165,7 @@ public sealed class FormingNode
         var problems = _refusals.Reasons.ToList();
         if (_binder.Blocked is { } blocked) problems.Add(blocked);
         if (_refusals.Copy is { } copy) problems.Add(copy);
+        if (_cluster.IsBlank && _refusals.ExistingCluster is { } existing) problems.Add(existing);
         var phase = !_cluster.IsBlank ? FormingPhase.Formed
             : _cluster.IsFound ? FormingPhase.Joining
             : _binder.Blocked is not null ? FormingPhase.Blocked

@@ -38,9 +38,14 @@ public sealed record FormingRefused(NodeInfo Peer, string Message) : FormingOutp
 /// <param name="ContactMs">The time after which a silent node is no longer in contact.</param>
 /// <param name="BallotMs">The time, plus a random amount of up to the same length, after which an unfinished ballot is followed by another.</param>
 /// <param name="LookMs">
-/// The discovery timeout. No cluster is formed until every seed has responded or this time has passed since discovery began.
+/// The discovery timeout. No cluster is formed until every seed has responded or this time has passed since discovery began. A node that can
+/// form a cluster alone always waits this long, because the members of a cluster that it has forgotten need not be among its seeds.
 /// </param>
-public sealed record FormingTiming(long HelloMs = 150, long ContactMs = 2000, long BallotMs = 1000, long LookMs = 3000);
+public sealed record FormingTiming(long HelloMs = 150, long ContactMs = 2000, long BallotMs = 1000, long LookMs = 3000)
+{
+    /// <summary>Gets whether a node that can form a cluster alone skips listening for members, as it does in development and tests.</summary>
+    internal bool FormsAtOnce { get; init; }
+}
 
 /// <summary>The phase of cluster formation.</summary>
 public enum FormingPhase

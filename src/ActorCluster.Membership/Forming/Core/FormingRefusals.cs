@@ -14,6 +14,19 @@ sealed class FormingRefusals(FormingClock clock, FormingOutbox outbox)
     /// <summary>Gets a description of a process that runs on a copy of this node's data, or null if none was heard from recently.</summary>
     public string? Copy => _copy is { } copy && clock.IsInContact(copy.HeardAt) ? copy.Problem : null;
 
+    /// <summary>Gets the reason why this node has not formed the cluster that its settings ask for, or null.</summary>
+    public string? ExistingCluster { get; private set; }
+
+    /// <summary>Records that a cluster exists already. If that has no quorum, this node waits for an operator, so it names the remedy.</summary>
+    public void MeetCluster(NodeInfo member, string clusterId)
+    {
+        if (ExistingCluster is not null) return;
+        ExistingCluster = $"{member.Name} at {member.Address} belongs to cluster {clusterId}, so this empty node joins it instead of forming one. "
+            + "If that cluster has lost its quorum, start its other nodes or force a recovery. "
+            + "To form a new cluster, stop all nodes of that one and restart this node";
+        outbox.Add(new FormingRefused(member, ExistingCluster));
+    }
+
     public void Refuse(NodeInfo peer, string why)
     {
         if (_refused.Count >= FormingContacts.Most || (_refused.TryGetValue(peer.Uid, out var known) && known == why)) return;

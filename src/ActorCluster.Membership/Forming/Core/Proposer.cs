@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 
@@ -90,7 +89,7 @@ sealed class Proposer(
         var voters = nodes.Length >= 5 ? 5 : nodes.Length >= 3 ? 3 : 1;
         var cluster = new FormedCluster
         {
-            ClusterId = random.NextUInt64().ToString("x16", CultureInfo.InvariantCulture),
+            ClusterId = ClusterIds.Create(random.NextUInt64(), nodes.All(n => n.Capability >= Capabilities.DatedClusters) ? clock.UnixMs : null),
             Partitions = settings.Partitions,
             ReplicationFactor = settings.ReplicationFactor,
         };

@@ -153,6 +153,9 @@ public static class Capabilities
     /// <summary>The level from which a data directory records the last incarnation that it has announced.</summary>
     internal const uint AnnouncedIncarnations = 11;
 
+    /// <summary>The level from which the ID of a new cluster ends with the time at which it formed.</summary>
+    internal const uint DatedClusters = 11;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());
