@@ -242,8 +242,12 @@ sealed class GrainNode : IDisposable
         await replica.ProposeWithIndexAsync(Commands.Expire(sessions!, (ulong)idle.TotalMilliseconds, replica.NowMs), deadline);
     }
 
-    /// <summary>Returns the clock value that a leader records with a split or a merge.</summary>
-    public ulong ClockForEnd(GroupId group) => _state.Replica(group)?.ClockForEnd?.Ms ?? 0;
+    /// <summary>Returns the time and the clock that a leader records with a split or a merge, or null if it must not propose one yet.</summary>
+    public (ulong TimeMs, ulong ClockMs)? TimesForEnd(GroupId group) =>
+        _state.Replica(group) is { ClockForEnd: { } clock } replica ? (replica.NowMs, clock.Ms) : null;
+
+    /// <summary>Gets the cluster's capability level, as this node knows it.</summary>
+    public uint Capability => _state.Members.Capability;
 
     /// <summary>Returns whether a replica is in service.</summary>
     public bool Has(GroupId group) => _state.Replica(group) is not null;

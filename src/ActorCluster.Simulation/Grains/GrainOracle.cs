@@ -36,6 +36,7 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         var command = PartitionCommand.Parser.ParseFrom(entry.Payload);
         if (reply.Failure is not null && command.Calls.Count > 0) coverage.Count("batch rejected");
         if (reply.Failure is not null) return true;
+        if (command.Split is { DividesReplies: true, ClosesShards: true }) coverage.Count("split divided its replies");
         if (command.Part?.Part != GrainStatePart.PartName) return true;
         var turn = GrainCommand.Parser.ParseFrom(command.Part.Payload);
         if (turn.Expiry is not null) coverage.Count("grain expired", reply.Number);

@@ -19,7 +19,10 @@ sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
     /// <summary>The interval at which a node checks for pending work.</summary>
     const int LookMicros = 100_000;
 
+    const int MaxCleanupBatch = 16;
+
     readonly Xoshiro256 _random = run.World.RandomFor("partition hosts");
+    readonly Xoshiro256 _cleanups = run.World.RandomFor("cleanups");
 
     /// <summary>Whether all replicas are where the map says, and no node has leftovers of splits, merges or moves.</summary>
     public bool IsIdle => coordinator.IsIdle && run.Nodes.SelectMany(n => n.Replicas, (n, r) => (Node: n, Replica: r)).All(one =>
@@ -29,8 +32,27 @@ sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
     public void Started(SimNode node) => node.After(LookMicros, () =>
     {
         Look(node);
+        Tidy(node);
         Started(node);
     });
+
+    /// <summary>
+    /// Removes a batch of the data that splits have moved away, as <see cref="Keyspace.Actors.SplitWork.Tidy"/> does. The batches are small and
+    /// differ between replicas, so that commands, snapshots, splits and crashes meet every stage of a cleanup.
+    /// </summary>
+    void Tidy(SimNode node)
+    {
+        if (run.Running(node) is not { Map: { } map } running) return;
+        foreach (var replica in node.Replicas)
+        {
+            var state = GrainRun.StateOf(replica);
+            if (!running.Has(replica.Group) || state is not { Carried: null, Place.HasEnded: false }) continue;
+            if (!(state.HasLeftovers || state.HasGarbage) || map.ByGroup(replica.Group)?.CarriedBy is not null) continue;
+            var hadLeftovers = state.HasLeftovers;
+            state.Tidy(1 + _cleanups.Next(MaxCleanupBatch));
+            if (hadLeftovers && !state.HasLeftovers) run.Coverage.Count("split cleaned up");
+        }
+    }
 
     /// <summary>Performs a node's pending work.</summary>
     public void Look(SimNode node)
@@ -101,10 +123,12 @@ sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
         }
 
         var isTooLarge = _random.Chance(0.02); // Pretend that the result would be too large.
-        if (upper.LeaderReady)
-            Propose(upper, MergeSteps.Next(map, merge, merge.Upper, a.Place, b.Place, isTooLarge, 0, running.ClockForEnd(upper.Group)));
-        if (lower.LeaderReady)
-            Propose(lower, MergeSteps.Next(map, merge, merge.Lower, a.Place, b.Place, isTooLarge, 0, running.ClockForEnd(lower.Group)));
+        foreach (var (replica, half) in new[] { (upper, merge.Upper), (lower, merge.Lower) })
+        {
+            if (replica.LeaderReady && running.TimesForEnd(replica.Group) is var (timeMs, clockMs))
+                Propose(replica, MergeSteps.Next(map, merge, half, a.Place, b.Place, isTooLarge, timeMs, clockMs));
+        }
+
         if (lower.LeaderReady) StandFirst(result);
         if (MergeSteps.Report(merge, result is { LeaderReady: true } ? result.Core.CommitIndex : null, upper.LeaderReady ? b.Place : null)
             is { } settled)
@@ -115,7 +139,8 @@ sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
     {
         var state = GrainRun.StateOf(replica);
         running.ExpireKeys(partition.Group);
-        Propose(replica, SplitSteps.Next(map, partition, state.Place, state.Carried, 0, running.ClockForEnd(partition.Group)));
+        if (running.TimesForEnd(partition.Group) is var (timeMs, clockMs))
+            Propose(replica, SplitSteps.Next(running.Capability, map, partition, state.Place, state.Carried, timeMs, clockMs));
         if (map.CarriedBy(partition.Group) is { } half) StandFirst(node.Replica(half.Group));
         if (SplitSteps.IsDue(partition, state.Place) || map.StandsStill(partition.Group)) return;
         if (partition.IsSettled && replica.Core.Voters.Order().SequenceEqual(partition.Replicas.Order())) return;

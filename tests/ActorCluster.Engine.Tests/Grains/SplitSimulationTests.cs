@@ -51,6 +51,8 @@ public sealed class SplitSimulationTests
             }));
         }, Seeds, Options);
         Assert.True(coverage.Counts["partition split"] >= 2 * Seeds);
+        Assert.True(coverage.Counts["split divided its replies"] >= Seeds);
+        Assert.True(coverage.Counts["split cleaned up"] >= Seeds);
         Assert.True(coverage.Counts["partitions merged"] >= Seeds);
         Assert.True(coverage.Counts["replica moved"] >= 3 * Seeds);
         Assert.True(coverage.Counts["replica forgotten"] >= Seeds);

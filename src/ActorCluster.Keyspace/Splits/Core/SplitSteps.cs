@@ -26,18 +26,14 @@ public static class SplitSteps
         map.Partitions.Any(partition => partition.CarriedBy is not null && partition.Founders.Contains(node));
 
     /// <summary>Returns the next command for a partition's leader to propose, or null.</summary>
+    /// <param name="level">The cluster's capability level.</param>
     /// <param name="map">The latest map known to this node.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="place">The partition's position, from its state.</param>
     /// <param name="carried">The initial state that the partition holds for a split-off partition.</param>
     /// <param name="timeMs">The leader's time.</param>
     /// <param name="clockMs">The partition's clock, if it has expiring keys or leases.</param>
-    public static ByteString? Next(
-        PartitionMapView map, PartitionView partition, OwnPlace place, SplitOff? carried, ulong timeMs, ulong clockMs = 0) =>
-        NextAtLevel(0, map, partition, place, carried, timeMs, clockMs);
-
-    /// <summary>Returns what <see cref="Next"/> returns, with the additions that the cluster's capability level allows.</summary>
-    internal static ByteString? NextAtLevel(
+    internal static ByteString? Next(
         uint level, PartitionMapView map, PartitionView partition, OwnPlace place, SplitOff? carried, ulong timeMs, ulong clockMs)
     {
         if (IsDue(partition, place) && map.CarriedBy(partition.Group) is { } half)
