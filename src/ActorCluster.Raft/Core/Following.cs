@@ -78,6 +78,10 @@ sealed class Following(
         if (priorities.NoteHighest((int)heartbeat.Priority)) timer.Restart();
 
         // The leader caps the commit index at what this replica acknowledged, but a suspect replica may have lost those entries.
+        Invariant.Check(
+            suspicion.IsSuspect || heartbeat.LeaderCommit <= log.LastIndex,
+            $"this node has acknowledged entry {heartbeat.LeaderCommit}, but its log ends at {log.LastIndex}: its data directory is a copy, "
+                + $"or was restored from an old one, or its disk has lost synced writes. Empty this directory so that the node gets a new identity");
         if (!suspicion.IsSuspect) log.CommitTo(heartbeat.LeaderCommit);
         var asleep = heartbeat.Sleep != 0 && sleep.Agrees(heartbeat.LeaderCommit);
 
