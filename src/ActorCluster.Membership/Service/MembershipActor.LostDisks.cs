@@ -33,15 +33,14 @@ sealed partial class MembershipActor
             return;
         }
 
-        if (!_coordinator.IsLeader) return;
-        foreach (var send in _unsent)
+        if (_unsent.Count == 0 || !_coordinator.IsLeader) return;
+        var toStrangers = _unsent.FindAll(send => _table.Find(new NodeUid(send.Message.To)) is not { IsActive: true });
+        if (toStrangers.Count == 0 || !CoordinatorPolicy.HasContactMajority(_table.Committed, _table.Snapshot, IsInContact(_clock.NowMs))) return;
+        var missing = LostDisks.Missing(_table.Snapshot).ToLookup(member => member.Address, StringComparer.Ordinal);
+        foreach (var send in toStrangers)
         {
-            if (_table.Find(new NodeUid(send.Message.To)) is { IsActive: true }) continue;
-            foreach (var missing in LostDisks.Missing(_table.Snapshot).Where(m => m.Address == send.Address).OrderByDescending(m => m.View).Take(1))
-            {
-                if (CoordinatorPolicy.HasContactMajority(_table.Committed, _table.Snapshot, IsInContact(_clock.NowMs)))
-                    send.Message.OlderCluster = new OlderCluster { ClusterId = _table.ClusterId, Name = missing.Name, Address = missing.Address };
-            }
+            if (missing[send.Address].MaxBy(member => member.View) is { } last)
+                send.Message.OlderCluster = new OlderCluster { ClusterId = _table.ClusterId, Name = last.Name, Address = last.Address };
         }
     }
 

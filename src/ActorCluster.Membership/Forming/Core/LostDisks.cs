@@ -9,10 +9,16 @@ static class LostDisks
     /// Returns the members that may come back with an empty directory: those that are Unreachable, or were removed without having left. A removed
     /// member whose name or address belongs to another member has been replaced.
     /// </summary>
-    public static IEnumerable<Member> Missing(MembershipSnapshot table) => table.Members.Values.Where(member =>
-        member.State == MemberState.Unreachable
-        || (member is { State: MemberState.Removed, HasLeft: false }
-            && !table.Members.Values.Any(m => m.State != MemberState.Removed && (m.Name == member.Name || m.Address == member.Address))));
+    public static IEnumerable<Member> Missing(MembershipSnapshot table)
+    {
+        var gone = table.Members.Values
+            .Where(m => m is { State: MemberState.Unreachable } or { State: MemberState.Removed, HasLeft: false }).ToList();
+        if (gone.Count == 0) return gone;
+        var current = table.Members.Values.Where(m => m.State != MemberState.Removed).ToList();
+        var names = current.Select(m => m.Name).ToHashSet(StringComparer.Ordinal);
+        var addresses = current.Select(m => m.Address).ToHashSet(StringComparer.Ordinal);
+        return gone.Where(m => m.State != MemberState.Removed || !(names.Contains(m.Name) || addresses.Contains(m.Address)));
+    }
 
     /// <summary>
     /// Returns whether a blank node that gossip has reached belongs in this cluster. Addresses are reused, so it may be meant for another one.
