@@ -24,7 +24,7 @@ sealed partial class MembershipActor
     bool MayRespondTo(FormingMessage message) =>
         message.Hello is not { WasContacted: true } || LostDisks.IsExpected(message.From, _table.Snapshot, _service.Seeds.Addresses);
 
-    /// <summary>Tells whichever process is at the address of a missing member that this cluster has a quorum.</summary>
+    /// <summary>Notifies whichever process is at the address of a missing member that this cluster has a quorum.</summary>
     void ClaimMissingMembers()
     {
         if (_olderCluster is not null)

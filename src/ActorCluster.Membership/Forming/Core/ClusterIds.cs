@@ -4,7 +4,7 @@ namespace ActorCluster.Membership;
 
 /// <summary>
 /// Creates and compares cluster IDs. An ID is a random number, which from capability level 11 on is followed by the time at which the cluster formed.
-/// Every member knows the ID from its first moment, so it can tell which of two clusters is older without asking the coordinator.
+/// Every member knows the ID from its first moment, so it can determine which of two clusters is older without asking the coordinator.
 /// </summary>
 static class ClusterIds
 {
