@@ -39,6 +39,7 @@ namespace ActorCluster.Protocol.Membership;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class MemberRecord;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class MembershipMessage;
 [EditorBrowsable(EditorBrowsableState.Never)] public static partial class MembershipReflection;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class OlderCluster;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Ping;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Probe;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ProbeAck;
