@@ -39,7 +39,8 @@ sealed partial class MembershipActor
     /// <summary>Begins to act on the table, which is current, and lets the cluster commit this process's incarnation.</summary>
     void Announce()
     {
-        if (_table.OldCopy is not null) return;
+        // The table of a stopping node no longer checks its directory.
+        if (_table.OldCopy is not null || _stop is not null) return;
         try
         {
             _store.Announce(mayBeginRecord: _table.Committed.Capability >= Capabilities.AnnouncedIncarnations);
