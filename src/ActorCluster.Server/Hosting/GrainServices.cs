@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Security;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Turns;
@@ -19,7 +20,7 @@ public static class GrainServices
     /// <param name="services">The application's services, which must include a node (<see cref="ActorClusterServices"/>).</param>
     /// <param name="assemblies">The assemblies to scan. If none is given, the calling assembly is scanned.</param>
     /// <exception cref="ArgumentException">An assembly has no grains.</exception>
-    [MethodImpl(MethodImplOptions.NoInlining)]
+    [DynamicSecurityMethod]
     public static IServiceCollection AddGrains(this IServiceCollection services, params Assembly[] assemblies)
     {
         if (assemblies.Length == 0) assemblies = [Assembly.GetCallingAssembly()];

@@ -1,5 +1,5 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
+using System.Security;
 using ActorCluster.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -13,7 +13,7 @@ public static class WorkflowServices
     /// <param name="services">The application's services, which must include a node.</param>
     /// <param name="assemblies">The assemblies to scan. If none is given, the calling assembly is scanned.</param>
     /// <exception cref="ArgumentException">An assembly has no workflows, or a class has no valid <see cref="WorkflowAttribute"/>.</exception>
-    [MethodImpl(MethodImplOptions.NoInlining)]
+    [DynamicSecurityMethod]
     public static IServiceCollection AddWorkflows(this IServiceCollection services, params Assembly[] assemblies)
     {
         var add = new Func<IServiceCollection, IServiceCollection>(AddWorkflow<Workflow>).Method.GetGenericMethodDefinition();
