@@ -13,6 +13,31 @@ public class OperationTests(TestServers servers)
 
     public static TheoryData<string> Engines => TestServers.Engines;
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("-wal")]
+    [InlineData("-shm")]
+    [InlineData(".lock")]
+    [InlineData("replaced")]
+    public async Task A_deleted_or_replaced_file_is_reported_and_the_database_catches_up(string file)
+    {
+        var (database, older) = (await servers.CreateAsync(TestServers.Sqlite), await servers.CreateAsync(TestServers.Sqlite));
+        await _archive.AddAsync(State("cart", "a", """{"Items":1}"""));
+        await older.CopyAsync(_archive.Folder);
+        await _archive.AddAsync(State("cart", "a", """{"Items":2}"""), State("stock", "b", """{"Count":3}"""));
+        await using var follower = new Follower(database.Options(_archive.Folder));
+        await follower.UntilPointAsync(2);
+
+        if (file == "replaced") File.Move(older.To, database.To, overwrite: true);
+        else File.Delete(database.To + file);
+
+        await follower.UntilAsync(_ => follower.Log.ToString().Contains("was deleted or replaced", StringComparison.Ordinal));
+        await _archive.AddAsync(State("cart", "a", """{"Items":4}"""), State("stock", "b", """{"Count":3}"""));
+        await follower.UntilPointAsync(3);
+        await database.ExpectAsync("SELECT items, (SELECT count FROM stock) FROM cart", "4|3");
+        await database.ExpectAsync("PRAGMA integrity_check", "ok");
+    }
+
     [PostgresFact]
     public async Task A_publication_for_all_tables_blocks_neither_a_load_nor_a_change()
     {

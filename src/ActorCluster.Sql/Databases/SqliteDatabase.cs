@@ -27,6 +27,7 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
     static readonly int[] SharingViolations = [11, 35, unchecked((int)0x80070020)];
 
     FileStream? _lock;
+    bool _hasLostFile;
 
     public override SqlTypes Types { get; } = new("text", "text", "blob", "instr", HasRichTypes: false);
 
@@ -69,6 +70,14 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
         await ExecuteAsync("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA journal_size_limit = 67108864", [], ct);
         await ExecuteAsync("PRAGMA cache_size = -32768", [], ct);
         return true;
+    }
+
+    /// <summary>The follower then opens the database again, and loads what it lacks.</summary>
+    public override Task KeepLockAsync(CancellationToken ct)
+    {
+        if (SqliteFiles.FindLost(connection, path) is not { } file) return Task.CompletedTask;
+        _hasLostFile = true;
+        return Task.FromException(new IOException($"{file} was deleted or replaced while the mirror had it open; the mirror opens it again"));
     }
 
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
@@ -158,8 +167,16 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
 
     public override async ValueTask DisposeAsync()
     {
-        await base.DisposeAsync();
-        if (_lock is not null) await _lock.DisposeAsync();
+        try
+        {
+            // SQLite would leave the log of a replaced file behind, and then apply it to the new file.
+            if (_hasLostFile) await ExecuteAsync("PRAGMA wal_checkpoint(TRUNCATE)", [], CancellationToken.None);
+        }
+        finally
+        {
+            await base.DisposeAsync();
+            if (_lock is not null) await _lock.DisposeAsync();
+        }
     }
 
     protected override async Task ReplaceViewAsync(string name, string query, CancellationToken ct)
