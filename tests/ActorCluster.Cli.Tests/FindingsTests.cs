@@ -124,6 +124,19 @@ public class FindingsTests
         Assert.DoesNotContain(DoctorChecks.Of([Report("n1"), far], null, Now), f => f.IsProblem);
     }
 
+    [Theory]
+    [InlineData("backup_unreachable", "backups")]
+    [InlineData("disk_full", "disks")]
+    [InlineData("clock_wrong", "clocks")]
+    [InlineData("tls_files_invalid", "certificates")]
+    public void No_check_passes_while_a_node_warns_about_its_subject(string condition, string subject)
+    {
+        NodeReport[] nodes = [Report("n1"), Report("n2", vitals => vitals.Warnings.Add(new NodeWarning { Condition = condition }))];
+        Finding[] checks = [.. DoctorChecks.Of(nodes, null, Now), new("backups", "the last point is 4 s old")];
+
+        Assert.Equal(subject, Assert.Single(checks.Except(DoctorChecks.WithoutContradicted(checks, nodes))).About);
+    }
+
     static NodeReport Report(string name, Action<NodeVitals>? change = null)
     {
         var vitals = new NodeVitals { Node = name, SyncUs = 900, OpenFiles = 100, MaxOpenFiles = 65_536 };

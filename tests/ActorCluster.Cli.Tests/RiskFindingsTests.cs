@@ -56,8 +56,16 @@ public class RiskFindingsTests
         backup.Error = "/backups belongs to cluster lost";
         Assert.Equal(backup.Error, BackupFinding.Of(new Members { Backup = backup }).Advice);
 
-        (backup.RestorableMs, backup.AgeMs) = (1, 4_200);
+        (backup.RestorableMs, backup.AgeMs, backup.Error) = (1, 4_200, "");
         Assert.Equal(new Finding("backups", "the last point in /backups is 4 s old"), BackupFinding.Of(new Members { Backup = backup }));
+    }
+
+    [Fact]
+    public void A_failing_backup_is_not_ok_although_it_has_a_point()
+    {
+        var backup = new BackupStatus { Place = "/backups", RestorableMs = 1, AgeMs = 4_200, Error = "the disk is full" };
+
+        Assert.Equal(backup.Error, BackupFinding.Of(new Members { Backup = backup }).Advice);
     }
 
     /// <summary>Returns one member for each zone name. The first three are the coordinator's voters.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Backup;
 
 namespace ActorCluster.Cli.Health;
 
@@ -22,6 +23,10 @@ static class BackupFinding
         {
             Advice = backup.Error.Length > 0 ? backup.Error : "wait for the first copy of the data",
         },
-        var backup => new(About, string.Create(CultureInfo.InvariantCulture, $"the last point in {backup.Place} is {backup.AgeMs / 1000} s old")),
+        { Error.Length: > 0 } backup => new(About, $"{AgeOf(backup)}, and the backup fails") { Advice = backup.Error },
+        var backup => new(About, AgeOf(backup)),
     };
+
+    static string AgeOf(BackupStatus backup) =>
+        string.Create(CultureInfo.InvariantCulture, $"the last point in {backup.Place} is {backup.AgeMs / 1000} s old");
 }

@@ -36,6 +36,24 @@ static class DoctorChecks
             : [.. checks.Concat([Clocks(answered), Disks(answered), Files(answered), Certificates(answered, own, now)]).SelectMany(c => c)];
     }
 
+    /// <summary>Leaves out each passed check whose subject has a warning on some node, because a check covers only a part of its subject.</summary>
+    public static IEnumerable<Finding> WithoutContradicted(IEnumerable<Finding> checks, IReadOnlyList<NodeReport> nodes)
+    {
+        var warned = nodes.SelectMany(node => node.Vitals?.Warnings ?? []).Select(warning => SubjectOf(warning.Condition)).ToHashSet();
+        return checks.Where(check => check.IsProblem || check.Advice is not null || !warned.Contains(check.About));
+    }
+
+    static string? SubjectOf(string condition) => condition switch
+    {
+        "backup_behind" or "backup_slow" or "backup_unreachable" or "restore_required" => "backups",
+        "disk_full" or "disk_nearly_full" or "disk_slow" or "snapshot_failing" or "suspect" => "disks",
+        "clock_wrong" or "clocks_disagree" or "time_ahead" => "clocks",
+        "certificate_expiring" or "tls_files_invalid" => "certificates",
+        "peer_unreachable" or "udp_unavailable" => "ports",
+        "open_files" => "open files",
+        _ => null,
+    };
+
     static IEnumerable<Finding> Ports(IReadOnlyList<NodeReport> nodes) => Or(
         new("ports", Text($"{nodes.Count} nodes are reachable from here")),
         nodes.Where(n => n.Silence.Length > 0).Select(n => new Finding(

@@ -50,7 +50,8 @@ sealed class HealthCommands
         var findings = await FindAsync(client, members, partitions, nodes, deployment, ct);
         var checks = DoctorChecks.Of(nodes, OwnCertificate(parsed), _time.GetUtcNow());
         Finding[] risks = members.Formed ? [.. ZoneFindings.Of(members, partitions), BackupFinding.Of(members)] : [];
-        return Tell(parsed, members, deployment, [.. findings, .. DeploymentFindings.Details(deployment), .. checks, .. risks]);
+        var results = DoctorChecks.WithoutContradicted([.. checks, .. risks], nodes);
+        return Tell(parsed, members, deployment, [.. findings, .. DeploymentFindings.Details(deployment), .. results]);
     }
 
     /// <summary>Returns an empty report if no node provides one or the token has limits. The nodes' warnings then show unserved work.</summary>
