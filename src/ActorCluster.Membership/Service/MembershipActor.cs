@@ -47,7 +47,7 @@ sealed partial class MembershipActor : IActor
     MembershipSnapshot? _published;
     NodeLoad? _load;
     NodeFitness? _fitness;
-    long _nextLoad;
+    long _nextLoad, _loadReportedAt;
     long? _gossipedAt;
     long _nextStrangers;
     long _nextFormingReport;
@@ -163,8 +163,8 @@ sealed partial class MembershipActor : IActor
         if (_options.MeasureLoad is not { } measure || now < _nextLoad) return;
         _nextLoad = now + LoadEveryMs;
         var load = measure();
-        if (!LoadNews.IsNews(_load, load)) return;
-        _load = load;
+        if (!LoadNews.IsNews(_load, load) && !LoadNews.IsOutdated(_load!, load, now - _loadReportedAt, _table.Snapshot.Standing)) return;
+        (_load, _loadReportedAt) = (load, now);
         SpeakOfSelf();
     }
 

@@ -15,6 +15,14 @@ public class LoadTests
         Assert.True(LoadNews.IsNews(told, new NodeLoad { Actors = 100, Leads = 5, CpuPercent = 50, MemoryPercent = 40 }));
     }
 
+    [Theory]
+    [InlineData(1, 30_000, 3, true)]
+    [InlineData(18, 600_000, 3, false)]
+    [InlineData(1, 30_000, 100, false)]
+    [InlineData(1, 120_000, 100, true)]
+    public void SmallerChange_IsReportedAtARateThatTheClusterSizeBounds(uint cpu, long ageMs, int members, bool isReported) =>
+        Assert.Equal(isReported, LoadNews.IsOutdated(new NodeLoad { CpuPercent = 19 }, new NodeLoad { CpuPercent = cpu }, ageMs, members));
+
     [Fact]
     public void Load_ReachesOthersAsASelfObservation_AndIsNeverCommitted()
     {
