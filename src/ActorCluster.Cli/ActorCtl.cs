@@ -121,7 +121,7 @@ public sealed class ActorCtl
             Command("undrain", "cancels the drain of a node", UndrainAsync, _member),
             new ScaleDownCommand(this, TimeProvider.System).Root,
             Command("why", "explains a node's state: observations, decisions with their reasons, and pending actions", WhyAsync, _member),
-            Command("remove", "removes a member that is unreachable or leaving", RemoveAsync, _member, _reason),
+            Command("remove", "removes a member that is unreachable, lost or leaving", RemoveAsync, _member, _reason),
             Command("watch", "streams membership events until Ctrl+C", WatchAsync),
             new Command("quarantine", "manages the addresses that a node has quarantined (select the node with --node)")
             {

@@ -55,6 +55,7 @@ sealed class PartitionCommands
         var changed = await client.Admin.ChangePartitionAsync(change, ct);
         await _output.WriteLineAsync(parsed.GetValue(_json)
             ? ProtobufJson.ToText(changed, indented: true)
+            : change.HasLeadOn ? string.Create(CultureInfo.InvariantCulture, $"{change.LeadOn} leads partition {change.Partition}.")
             : string.Create(
                 CultureInfo.InvariantCulture,
                 $"Committed in version {changed.MapVersion} of the partition map. \"actorctl partitions\" shows the progress."));

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorCluster.Web;
+using ActorCluster.Web.Admin;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Membership;
@@ -333,6 +334,18 @@ public sealed class HttpApiTests : IAsyncLifetime
         Assert.Equal("Degraded", health.GetProperty("status").GetString());
         Assert.Equal($"{other.Name} is impaired: a reason", Assert.Single(health.GetProperty("warnings").EnumerateArray()).GetString());
         await JsonOf(await _http.GetAsync("/health/cluster"), ofCluster);
+    }
+
+    [Theory]
+    [InlineData("it has lost a part of its log", false)]
+    [InlineData("", true)]
+    public void A_suspect_or_diverged_replica_breaks_the_cluster(string suspicion, bool isDiverged)
+    {
+        var groups = new Groups { Groups_ = { new Protocol.Admin.Group { Name = "partition 1", Suspicion = suspicion, Diverged = isDiverged } } };
+
+        var report = HealthReport.From("n1", _cluster.Known, _cluster.Map, groups, wasReady: true);
+
+        Assert.Equal((true, "partition 1 has no intact replica on n1"), (report.IsReady, Assert.Single(report.Broken)));
     }
 
     // The node keeps serving and stays in rotation, but needs an operator's attention.

@@ -12,6 +12,8 @@ static class ClusterFindings
     /// <summary>The maximum number of items that are listed, because a cluster may have thousands of partitions.</summary>
     const int MostNamed = 8;
 
+    const string ReplicasLost = "replicas_lost";
+
     /// <summary>Returns the problems, followed by the transient conditions. If there are neither, it returns one summary finding.</summary>
     /// <param name="members">The members.</param>
     /// <param name="partitions">The partitions.</param>
@@ -26,8 +28,8 @@ static class ClusterFindings
                 "start all nodes, with the same Seeds and Expect")];
         Finding[] found =
         [
-            .. OfMembers(members), .. OfCoordinator(members), .. OfPartitions(members, partitions), .. OfWarnings(nodes), .. OfSilentNodes(nodes),
-            .. more,
+            .. OfMembers(members), .. OfCoordinator(members), .. OfPartitions(members, partitions), .. OfLoss(partitions, nodes),
+            .. OfWarnings(nodes), .. OfSilentNodes(nodes), .. more,
         ];
         if (found.Length > 0) return [.. found.Where(f => f.IsProblem), .. found.Where(f => !f.IsProblem)];
         return [new(
@@ -88,9 +90,22 @@ static class ClusterFindings
             yield return new("partitions", Text($"{busy.Length} of {partitions.Partitions_.Count} are being moved, split or merged: {Named(busy)}"));
     }
 
+    /// <summary>Every node has the same warning. It is needed only if the partitions come from a node of release 0.7.0 or earlier.</summary>
+    static IEnumerable<Finding> OfLoss(Partitions partitions, IReadOnlyList<NodeReport> nodes)
+    {
+        var warnings = nodes.SelectMany(node => node.Vitals?.Warnings ?? []).Where(warning => warning.Condition == ReplicasLost);
+        if ((partitions.Loss.Length > 0 ? partitions.Loss : warnings.FirstOrDefault()?.Text) is not { } loss) yield break;
+        var name = partitions.LostMembers.FirstOrDefault("NODE");
+        yield return new(
+            "partitions", loss,
+            $"stop no node until they are repaired. Unless the cluster has a spare node, start {name} or a new one; "
+                + $"to shrink the cluster instead: actorctl remove {name} --reason TEXT");
+    }
+
     static IEnumerable<Finding> OfWarnings(IReadOnlyList<NodeReport> nodes) =>
         from node in nodes
         from warning in node.Vitals?.Warnings ?? []
+        where warning.Condition != ReplicasLost
         where !(warning.Condition is "impaired" or "disk_full" && node.Member.Fitness is { IsRecovering: false }) // The member has this finding.
         select new Finding(node.Member.Name, warning.Text, RemedyOf(warning.Condition, node.Member.Address));
 

@@ -145,7 +145,8 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         var zones = members.Members.Values.ToDictionary(m => m.Uid, m => m.Node.Zone);
         var space = services.Space?.Read(map, members, services.NowMs);
         var plan = _earlier.Confirm(
-            _loads.Loads, loads => _policy.PlanWithin(space, map, standing, leaving, zones, isMeasured ? loads : null, mayEvenOut));
+            _loads.Loads,
+            loads => _policy.PlanWithin(space, map, standing, leaving, zones, isMeasured ? loads : null, mayEvenOut, members.Capability));
         if (plan is null) _leftAlone = (members, version, mayEvenOut);
         return plan;
     }

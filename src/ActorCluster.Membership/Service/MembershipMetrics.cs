@@ -52,6 +52,9 @@ sealed class MembershipMetrics : IDisposable
         _meter.CreateObservableGauge(
             "actorcluster.membership.impaired", () => Impaired(current()), "{member}", "Impaired members by `reason`, as this node sees them");
         _meter.CreateObservableGauge(
+            "actorcluster.membership.under_replicated", () => (long)LostReplicas.Partitions(current()).Count, "{partition}",
+            "Partitions that have lost a replica with a removed member, and are not repaired yet");
+        _meter.CreateObservableGauge(
             "actorcluster.membership.view", () => (long)current().View, "{view}", "Number of the last committed decision that this node knows");
         _meter.CreateObservableGauge("actorcluster.membership.quarantined", () => quarantined(), "{node}", "Nodes that this node has quarantined");
     }

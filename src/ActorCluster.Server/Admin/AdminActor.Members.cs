@@ -26,8 +26,19 @@ sealed partial class AdminActor
 
     Task OnRemove(IContext context, Remove remove) => RespondLater(context, async ct =>
     {
-        var member = picture().Membership.FindCalled(remove.Node) ?? throw NotFound(remove.Node);
+        // Several lost members can have had the same name, and the map can list one whose record has expired.
+        var members = picture().Membership;
+        var lost = LostReplicas.Members(members).Where(uid => LostReplicas.NameOf(uid, members) == remove.Node).ToHashSet();
+        if (members.FindCalled(remove.Node) is not { } member)
+        {
+            if (lost.Count == 0) throw NotFound(remove.Node);
+            await GiveUp(lost, ct);
+            return new Removed { Uid = lost.Single().Value, Name = remove.Node, View = members.View };
+        }
+
         var view = member.State == MemberState.Removed ? member.View : await membership.RemoveAsync(member.Uid, remove.Reason, ct);
+        lost.Add(member.Uid);
+        await GiveUp(lost, ct);
         return new Removed { Uid = member.Uid.Value, Name = member.Name, View = view };
     }, $"remove {remove.Node}: {remove.Reason}");
 

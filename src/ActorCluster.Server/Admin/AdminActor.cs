@@ -64,6 +64,9 @@ sealed partial class AdminActor(
     /// <summary>Gets the function that forgets the kinds of an application whose application nodes are gone.</summary>
     public Func<string, Task<ApplicationRemoved>> RemoveApplication { get; init; } = static _ => Task.FromResult(new ApplicationRemoved());
 
+    /// <summary>Gets the function that shrinks the partitions of members that an operator has removed.</summary>
+    public Func<IReadOnlySet<NodeUid>, CancellationToken, Task> GiveUp { get; init; } = static (_, _) => Task.CompletedTask;
+
     public Task ReceiveAsync(IContext context) =>
         CallerInfo.Of(context.Headers).Failure is { } refused ? Refuse(context, refused) : AnswerAsync(context);
 

@@ -12,6 +12,7 @@ using ActorCluster.Web.Dashboard;
 using ActorCluster.Web.Dashboard.Figures;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
+using MemberState = ActorCluster.Protocol.Membership.MemberState;
 
 namespace ActorCluster.Admin;
 
@@ -28,6 +29,7 @@ sealed class AdminHost(
 {
     NodeMeasures? _measures;
     DeliveryWarnings? _deliveries;
+    OrderedLeaders? _leaders;
     Func<Task> _stopDiscovery = () => Task.CompletedTask;
 
     /// <inheritdoc cref="AdminActor.Deployment"/>
@@ -77,19 +79,43 @@ sealed class AdminHost(
     }
 
     /// <summary>Requests that a partition be split or merged, or that a node hold a replica of it or lead it.</summary>
-    /// <exception cref="MembershipException">The change was rejected, or the coordinator is unavailable.</exception>
+    /// <exception cref="MembershipException">The change was rejected, the coordinator is unavailable, or the node does not lead.</exception>
     public async Task<PartitionChanged> ChangePartitionAsync(ChangePartition change, CancellationToken ct)
     {
         var reply = await map.PlanAsync(change.Order, known => PlanAsync(change, known, ct), ct).ConfigureAwait(false);
-        return reply.Failure is { } failure ? throw new MembershipException(failure) : new PartitionChanged { MapVersion = reply.Version };
+        if (reply.Failure is { } failure) throw new MembershipException(failure);
+        if (change.HasLeadOn) await _leaders!.ConfirmAsync(Find(change.LeadOn), change.Partition, ct).ConfigureAwait(false);
+        return new PartitionChanged { MapVersion = reply.Version };
+    }
+
+    /// <summary>Shrinks the partitions that have no other node for the replicas of some removed members.</summary>
+    /// <exception cref="MembershipException">The coordinator is unavailable.</exception>
+    async Task GiveUpAsync(IReadOnlySet<NodeUid> removed, CancellationToken ct)
+    {
+        if (member.Membership.Current.Partitions is not { } current || Plan(PartitionMapView.Of(current)) is null) return;
+        var unneeded = Failures.NotExecuted(ErrorCode.Conflict, "no partition has to shrink");
+        var reply = await map.PlanAsync(known => new(Plan(known) is { } command ? (command, null) : (null, unneeded)), ct).ConfigureAwait(false);
+        if (reply.Failure is { } failure && failure != unneeded) throw new MembershipException(failure);
+
+        PartitionMapCommand? Plan(PartitionMapView known) => MapEdits.GiveUp(known, removed, [.. member.Membership.Current.Members.Values
+            .Where(m => m.CommittedState is MemberState.Up or MemberState.Joining).Select(m => m.Uid)]);
+    }
+
+    (PartitionMapCommand? Command, Failure? Refused) PlanLead(PartitionMapView known, uint partition, Membership.Member leader)
+    {
+        var members = member.Membership.Current;
+        var (command, refused) = members.Capability >= Membership.Capabilities.OrderedLeaders
+            ? MapEdits.OrderLeader(known, partition, leader.Uid)
+            : MapEdits.Lead(known, partition, leader.Uid);
+        return (command, OrderedLeaders.Check(leader, partition, members) ?? refused);
     }
 
     async ValueTask<(PartitionMapCommand? Command, Failure? Refused)> PlanAsync(
         ChangePartition change, PartitionMapView known, CancellationToken ct) => change.ChangeCase switch
         {
             ChangePartition.ChangeOneofCase.MoveTo =>
-                MapEdits.Move(known, change.Partition, Find(change.MoveTo), change.MoveFrom.Length > 0 ? Find(change.MoveFrom) : default),
-            ChangePartition.ChangeOneofCase.LeadOn => MapEdits.Lead(known, change.Partition, Find(change.LeadOn)),
+                MapEdits.Move(known, change.Partition, Find(change.MoveTo).Uid, change.MoveFrom.Length > 0 ? Find(change.MoveFrom).Uid : default),
+            ChangePartition.ChangeOneofCase.LeadOn => PlanLead(known, change.Partition, Find(change.LeadOn)),
             ChangePartition.ChangeOneofCase.MergeNext when !change.MergeNext =>
                 (null, Failures.NotExecuted(ErrorCode.InvalidArgument, "merge_next is false; set it to true, or set another change")),
             ChangePartition.ChangeOneofCase.MergeNext when known.ById(change.Partition) is { } lower =>
@@ -117,11 +143,12 @@ sealed class AdminHost(
         return failure is null ? new ApplicationRemoved { Builds = (uint)builds } : throw new MembershipException(failure);
     }
 
-    NodeUid Find(string node) => member.Membership.Current.FindCalled(node)?.Uid
+    Membership.Member Find(string node) => member.Membership.Current.FindCalled(node)
         ?? throw new MembershipException(Failures.NotExecuted(ErrorCode.NotFound, $"no member has the name, address or uid '{node}'"));
 
     public void Start(ActorSystem system, Access.ActorGate gate, Func<GetStatistics, Task<NodeStatistics>> statistics, TimeProvider time)
     {
+        _leaders = new OrderedLeaders(system, time);
         var subscribers = new Dictionary<PID, bool>();
         var admin = Props.FromProducer(() => new AdminActor(
             name, Picture, subscribers, member.Membership, DecideLeaveAsync, ChangePartitionAsync, loads.AskAsync, audit, time)
@@ -131,6 +158,7 @@ sealed class AdminHost(
             ResetTime = ResetTime,
             Space = Space,
             RemoveApplication = RemoveApplicationAsync,
+            GiveUp = GiveUpAsync,
             MayNotify = subscriber => gate.MayNotify(subscriber, system.Address),
         });
         system.Root.SpawnNamed(admin, AdminActor.Name);

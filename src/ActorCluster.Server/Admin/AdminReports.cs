@@ -68,7 +68,7 @@ public static class AdminReports
                 Roles = { member.Node.Roles },
                 Zone = member.Node.Zone,
                 Capability = member.Node.Capability,
-                Load = member.Node.Load,
+                Load = member.IsActive ? member.Node.Load : null, // The last report of any other member can be arbitrarily old.
                 Fitness = member.IsImpaired ? member.Node.Fitness : null,
                 Impaired = member.IsImpaired ? ImpairmentText.Of(member.Node.Fitness, picture.Membership) : "",
             });
@@ -162,6 +162,8 @@ public static class AdminReports
     {
         var report = new Partitions { Version = picture.Map?.Version ?? 0, ReplicationFactor = (uint)(picture.Map?.ReplicationFactor ?? 0) };
         report.SplitBytes = (ulong)picture.SplitBytes;
+        report.Loss = LostReplicas.Describe(picture.Membership) ?? "";
+        report.LostMembers.AddRange(LostReplicas.Members(picture.Membership).Select(uid => LostReplicas.NameOf(uid, picture.Membership)).Distinct());
         foreach (var partition in picture.Map?.Partitions ?? []) report.Partitions_.Add(Partition(picture, partition));
         return report;
     }

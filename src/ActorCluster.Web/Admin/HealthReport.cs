@@ -55,6 +55,8 @@ public sealed record HealthReport(
             broken.AddRange(
                 leaderless.Select(p => $"partition {p.Partition?.Id ?? 0} has no leader (replicas: {string.Join(", ", p.ReplicaNames)})"));
             broken.AddRange(members.Members_.Where(m => m.State == MemberState.Unreachable).Select(m => $"{m.Name} is Unreachable: {m.Evidence}"));
+            if (partitions.Loss.Length > 0) broken.Add(partitions.Loss);
+            broken.AddRange(groups.Groups_.Where(g => g.Suspicion.Length > 0 || g.Diverged).Select(g => $"{g.Name} has no intact replica on {self}"));
             broken.AddRange(members.Members_.Where(IsStalled).Select(ImpairmentOf));
             broken.AddRange(partitions.Partitions_.Where(p => p.Partition?.Holders.Count > 0).Select(
                 p => $"partition {p.Partition.Id} is moving to {string.Join(", ", p.ReplicaNames)}"));

@@ -15,6 +15,9 @@ public sealed class NodeHealth(string self, IAdminQueries admin)
         var members = admin.Members();
         var report = HealthReport.From(self, members, members.Formed ? admin.Partitions() : null, admin.Groups(), _wasReady);
         if (report.IsReady) _wasReady = true;
-        return report with { Warnings = [.. report.Warnings, .. admin.Warnings, .. HealthReport.Short([.. admin.ClusterWarnings])] };
+
+        // A lost replica is also one of the node's warnings, for its log and its metrics.
+        var warnings = admin.Warnings.Where(warning => !report.Broken.Contains(warning));
+        return report with { Warnings = [.. report.Warnings, .. warnings, .. HealthReport.Short([.. admin.ClusterWarnings])] };
     }
 }

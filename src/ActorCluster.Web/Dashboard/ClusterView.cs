@@ -18,6 +18,7 @@ sealed class ClusterView
     readonly BackupView _backup = new();
     readonly Dictionary<ulong, ulong> _numbers = [];
     Members _known = new();
+    Partitions _partitions = new();
     long _loadedGrains;
 
     /// <summary>Returns the short number that identifies a member in all rows, because uids are long.</summary>
@@ -35,7 +36,7 @@ sealed class ClusterView
     /// <param name="now">The current time in seconds, on the clock of <see cref="MemberRates.At"/>.</param>
     public void Advance(Members members, Partitions partitions, IReadOnlyDictionary<ulong, MemberRates> reported, double now)
     {
-        _known = members;
+        (_known, _partitions) = (members, partitions);
         _backup.Advance(members.Backup);
         var replicas = ReplicasOf(members, reported, now);
         _members.Begin();
@@ -71,6 +72,7 @@ sealed class ClusterView
         json.WriteString("stopping"u8, _known.Stopping);
         json.WriteNumber("loadedGrains"u8, _loadedGrains);
         _backup.WriteStatusTo(json);
+        WriteLossTo(json);
         json.WriteStartArray("waitingFor"u8);
         foreach (var missing in _known.WaitingFor) json.WriteStringValue(missing);
         json.WriteEndArray();
@@ -83,6 +85,15 @@ sealed class ClusterView
         _members.WriteGoneTo(json, "members");
         _groups.WriteGoneTo(json, "groups");
         json.WriteEndObject();
+    }
+
+    void WriteLossTo(Utf8JsonWriter json)
+    {
+        if (_partitions.Loss.Length == 0) return;
+        json.WriteString("loss"u8, _partitions.Loss);
+        json.WriteStartArray("lostMembers"u8);
+        foreach (var name in _partitions.LostMembers) json.WriteStringValue(name);
+        json.WriteEndArray();
     }
 
     static Dictionary<ulong, List<ReplicaFacts>> ReplicasOf(Members members, IReadOnlyDictionary<ulong, MemberRates> reported, double now)

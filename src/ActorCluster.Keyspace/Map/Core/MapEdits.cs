@@ -41,6 +41,37 @@ public static class MapEdits
         return (new PartitionMapCommand { ExpectedVersion = map.Version, Map = next }, null);
     }
 
+    /// <summary>Works like <see cref="Lead"/>, but the replica takes over immediately, and placement does not choose another leader.</summary>
+    internal static (PartitionMapCommand? Command, Failure? Refused) OrderLeader(PartitionMapView map, uint partition, NodeUid leader)
+    {
+        var (command, refused) = Lead(map, partition, leader);
+        command?.Map.Partitions.Single(p => p.Id == partition).LeaderOrder = command.Map.Version;
+        return (command, refused);
+    }
+
+    /// <summary>
+    /// Shrinks the partitions that have no other node for the replicas of some removed members, as a drain would. Placement repairs the others.
+    /// </summary>
+    /// <param name="map">The current map.</param>
+    /// <param name="removed">The members that an operator has given up.</param>
+    /// <param name="staying">The members that stay.</param>
+    /// <returns>The command, or null if no partition changes.</returns>
+    internal static PartitionMapCommand? GiveUp(PartitionMapView map, IReadOnlySet<NodeUid> removed, IReadOnlyList<NodeUid> staying)
+    {
+        var next = map.Map.Clone();
+        foreach (var (partition, changed) in map.Partitions.Zip(next.Partitions))
+        {
+            var replicas = partition.Replicas.Except(removed).ToList();
+            if (replicas.Count == 0 || staying.Except(removed).Except(replicas).Any()) continue;
+            if (replicas.Count < partition.Replicas.Count) PlacementPolicy.Replace(next, partition, replicas, staying.Contains);
+            foreach (var member in removed) changed.Lost.Remove(member.Value);
+        }
+
+        if (next.Equals(map.Map)) return null;
+        next.Version++;
+        return new PartitionMapCommand { ExpectedVersion = map.Version, Map = next };
+    }
+
     static PartitionView? Find(PartitionMapView map, uint partition, out Failure? refused)
     {
         refused = map.ById(partition) switch

@@ -37,6 +37,12 @@ public sealed record PartitionView(
     /// </summary>
     public uint Root { get; init; } = Id;
 
+    /// <summary>Gets the removed members that were dropped from the replicas without a replacement.</summary>
+    internal IReadOnlyList<NodeUid> Lost { get; init; } = [];
+
+    /// <summary>Gets the map version in which an operator chose the preferred leader, or 0 if load balancing chooses it.</summary>
+    internal ulong LeaderOrder { get; init; }
+
     /// <summary>Gets a value that indicates whether the group's voters match the planned replicas, as far as the coordinator knows.</summary>
     public bool IsSettled => Holders.Count == 0;
 
@@ -107,6 +113,8 @@ public sealed class PartitionMapView
         CarriedBy = p.CarriedBy == 0 ? null : new GroupId(p.CarriedBy),
         IsFromSplit = p.HasRoot,
         Root = p.HasRoot ? p.Root : p.Id,
+        Lost = [.. Uids(p.Lost)],
+        LeaderOrder = p.LeaderOrder,
     };
 
     /// <summary>Gets the message that this view was built from. Do not modify it.</summary>

@@ -110,6 +110,7 @@ public static class MergePlan
             ReplicasVersion = Find(map, lower).ReplicasVersion + 1,
             Founders = { replicas },
             Root = lower.Root,
+            Lost = { Find(map, lower).Lost },
         };
         return map;
     }

@@ -1,5 +1,6 @@
 using ActorCluster.Keyspace.Loads;
 using ActorCluster.Keyspace.Space;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
@@ -49,20 +50,24 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true) =>
         PlanWithin(space: null, map, standing, leaving, zones, loads, mayEvenOut);
 
-    /// <summary>Works like <see cref="Plan"/>, and places no replica on a node that lacks the space for it.</summary>
+    /// <summary>
+    /// Works like <see cref="Plan"/>, and places no replica on a node that lacks the space for it. It also uses what the cluster's capability
+    /// level allows.
+    /// </summary>
     internal PartitionMap? PlanWithin(
         ClusterSpace? space,
         PartitionMapView map,
         IReadOnlyDictionary<NodeUid, bool> standing,
         IReadOnlySet<NodeUid>? leaving = null,
         IReadOnlyDictionary<NodeUid, string>? zones = null,
-        IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true)
+        IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true, uint capability = 0)
     {
         var maxChanges = _options.GrowsWithNodes ? Math.Max(_options.MaxChanges, standing.Count(node => node.Value)) : _options.MaxChanges;
         var work = new Work(loads ?? new Dictionary<uint, PartitionLoad>(), map.ReplicationFactor);
         var plan = new Draft(map, standing, leaving ?? new HashSet<NodeUid>(), zones ?? new Dictionary<NodeUid, string>(), work)
         {
             Space = space?.Copy(),
+            RemembersLosses = capability >= Capabilities.LostReplicas,
         };
         var free = maxChanges - map.Partitions.Count(p => !p.IsSettled);
         foreach (var partition in map.Partitions)
@@ -124,6 +129,8 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         /// <summary>Gets the space that the nodes would use under the draft, or null if it is not known.</summary>
         public ClusterSpace? Space { get; init; }
 
+        public bool RemembersLosses { get; init; }
+
         public bool HasChanges { get; private set; }
 
         /// <summary>The new map, or null if nothing changes.</summary>
@@ -161,7 +168,22 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
                 && QuorumMath.Majority(replicas.Count) >= QuorumMath.Majority(partition.Replicas.Count))
                 return false;
             Change(partition, replicas);
+            if (RemembersLosses) RememberLosses(partition, replicas);
             return true;
+        }
+
+        /// <summary>
+        /// Records the lost members that no new replica replaces. Otherwise, a partition that drops them would look like one that is small on
+        /// purpose.
+        /// </summary>
+        void RememberLosses(PartitionView partition, List<NodeUid> replicas)
+        {
+            var dropped = partition.Replicas.Where(node => !_standing.ContainsKey(node) && !_leaving.Contains(node));
+            var replacements = replicas.Count(node => !partition.HasReplica(node) && !partition.Lost.Contains(node));
+            var lost = partition.Lost.Union(dropped).Except(replicas).Skip(replacements).Take(_before.ReplicationFactor - replicas.Count);
+            var changed = Map.Partitions.Single(p => p.Id == partition.Id);
+            changed.Lost.Clear();
+            changed.Lost.AddRange(lost.Select(node => node.Value));
         }
 
         /// <summary>
@@ -305,10 +327,11 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         if (partition.Founders.Count == 0) partition.Founders.AddRange(partition.Replicas);
     }
 
-    static void Replace(PartitionMap map, PartitionView partition, IReadOnlyList<NodeUid> replicas, Func<NodeUid, bool> isMember)
+    internal static void Replace(PartitionMap map, PartitionView partition, IReadOnlyList<NodeUid> replicas, Func<NodeUid, bool> isMember)
     {
         var changed = map.Partitions.Single(p => p.Id == partition.Id);
         KeepFounders(changed);
+        if (replicas[0] != partition.PreferredLeader) changed.LeaderOrder = 0;
 
         // Include the nodes of an abandoned change, because they may already be voters.
         var holders = partition.Holders.Concat(partition.Replicas).Distinct().OrderByDescending(isMember).Take(PartitionMapView.MaxHolders)

@@ -59,7 +59,7 @@ sealed class PreferredLeaders
         {
             var next = new List<NodeUid>();
             foreach (var node in reached)
-                foreach (var replica in _led[node].SelectMany(p => p.Replicas.Skip(1)).Select(r => new NodeUid(r)))
+                foreach (var replica in Movable(node).SelectMany(p => p.Replicas.Skip(1)).Select(r => new NodeUid(r)))
                     if (_standing.GetValueOrDefault(replica) && cameBy.TryAdd(replica, node)) next.Add(replica);
 
             var best = next.Where(to => has - WorkOf(to) >= margin).Select(to => TransferChainTo(to, from, cameBy)).Where(w => w.Gain > 0)
@@ -85,7 +85,7 @@ sealed class PreferredLeaders
         foreach (var node in nodes)
         {
             // An intermediate node passes on about as much load as it receives.
-            var given = _led[giver].Where(p => p.Replicas.IndexOf(node.Value) > 0).MinBy(p => Math.Abs(_work.OfLeader(p.Id) - first))!;
+            var given = Movable(giver).Where(p => p.Replicas.IndexOf(node.Value) > 0).MinBy(p => Math.Abs(_work.OfLeader(p.Id) - first))!;
             gain += Saved(giver, gets - _work.OfLeader(given.Id));
             way.Add((given, node));
             (giver, gets) = (node, _work.OfLeader(given.Id));
@@ -95,10 +95,13 @@ sealed class PreferredLeaders
         return gain >= first * gap / 2 ? (way, gain) : default;
 
         IEnumerable<double> Shared(NodeUid leader, NodeUid other) =>
-            _led[leader].Where(p => p.Replicas.IndexOf(other.Value) > 0).Select(p => _work.OfLeader(p.Id));
+            Movable(leader).Where(p => p.Replicas.IndexOf(other.Value) > 0).Select(p => _work.OfLeader(p.Id));
 
         double Saved(NodeUid node, double more) => (WorkOf(node) * WorkOf(node)) - ((WorkOf(node) + more) * (WorkOf(node) + more));
     }
+
+    /// <summary>A partition whose leader an operator has chosen counts as work, but stays.</summary>
+    IEnumerable<Partition> Movable(NodeUid node) => _led[node].Where(p => p.LeaderOrder == 0);
 
     double WorkOf(NodeUid node) => _led[node].Sum(p => _work.OfLeader(p.Id));
 }

@@ -53,6 +53,7 @@ public static class SplitPlan
             Founders = { replicas },
             CarriedBy = partition.Group.Value,
             Root = partition.Root,
+            Lost = { map.Partitions[index].Lost },
         });
         return (map, null);
 

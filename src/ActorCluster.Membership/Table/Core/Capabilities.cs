@@ -155,6 +155,11 @@ public static class Capabilities
 
     /// <summary>The level from which the ID of a new cluster ends with the time at which it formed.</summary>
     internal const uint DatedClusters = 11;
+    /// <summary>The level from which a partition remembers the lost members that it has dropped without a replacement.</summary>
+    internal const uint LostReplicas = 11;
+
+    /// <summary>The level from which a partition remembers that an operator has chosen its leader.</summary>
+    internal const uint OrderedLeaders = 11;
 
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>

@@ -44,6 +44,13 @@ export class Cluster {
     return [...this.members.values()].filter(m => m.state !== 'Removed').sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   }
 
+  /** The removed members whose replicas are still missing. The record of such a member expires, and only its uid remains. */
+  get lostMembers() {
+    const current = this.currentMembers.map(m => m.name);
+    return (this.about.lostMembers ?? []).filter(name => !current.includes(name)).map(name =>
+      [...this.members.values()].find(m => m.name === name) ?? { id: name, name, state: 'Removed', leads: 0, replicas: 0 });
+  }
+
   get partitions() {
     return [...this.groups.values()].filter(g => g.partition !== undefined).sort((a, b) => a.partition - b.partition);
   }

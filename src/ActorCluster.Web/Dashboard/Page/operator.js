@@ -22,6 +22,7 @@ export function choicesFor(member, state) {
     Up: () => [choice('Drain', 'drain', `Drain ${member}? It leaves the cluster permanently: its partitions move to other members, and then its process exits.`)],
     Leaving: () => [choice('Keep', 'stay', `Cancel the drain and keep ${member} as a member?`)],
     Unreachable: () => [choice('Remove', 'remove', `Remove ${member}? Its partitions move to other members. If it returns, it joins as a new member.`)],
+    Removed: () => [choice('Give up', 'remove', `Give up ${member}? Partitions that have no other member for its replicas continue with fewer, and tolerate fewer failures.`)],
   }[state]?.() ?? [];
 }
 

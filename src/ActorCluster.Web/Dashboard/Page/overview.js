@@ -51,7 +51,8 @@ export class Overview {
   }
 
   show(cluster) {
-    const { currentMembers: members, partitions } = cluster;
+    const { partitions } = cluster;
+    const members = [...cluster.currentMembers, ...cluster.lostMembers];
     const up = members.filter(m => m.state === 'Up').length;
     const led = partitions.filter(g => g.leader).length;
     sum($('#sum-members'), up, members.length);

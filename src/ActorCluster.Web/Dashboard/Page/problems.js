@@ -13,11 +13,14 @@ export function problemsOf(cluster) {
   if (lost.length > 0) add('bad', `${list(lost.map(m => m.name))} ${lost.length > 1 ? 'are' : 'is'} unreachable.`);
   const leaderless = partitions.filter(g => !g.leader).map(g => g.partition);
   if (leaderless.length > 0) add('bad', `${leaderless.length > 1 ? 'Partitions' : 'Partition'} ${list(leaderless.map(String))} ${leaderless.length > 1 ? 'have' : 'has'} no leader. Requests for the affected keys and grains must wait.`);
+  if (about.loss) add('bad', `${about.loss}. Start the lost member or a new one.`);
   if (about.formed && partitions.length === 0) add('warn', 'This node does not know the partitions yet.');
+  // Every member also reports the loss as a warning.
+  const others = warnings => (warnings ?? []).filter(warning => warning !== about.loss);
   // This node's warnings also arrive in its member row, measured at a different time, so that row is skipped.
-  for (const m of members.filter(m => m.id !== about.self)) for (const warning of m.warnings ?? []) add('warn', `${m.name}: ${warning}.`);
+  for (const m of members.filter(m => m.id !== about.self)) for (const warning of others(m.warnings)) add('warn', `${m.name}: ${warning}.`);
   // A member at the other end of a cut link cannot send its warnings, but its fitness arrives by gossip.
   for (const m of members.filter(m => m.impaired && !m.answers)) add('warn', `${m.name} is impaired: ${m.impaired}.`);
-  for (const warning of cluster.warnings) add('warn', `${about.node}: ${warning}.`);
+  for (const warning of others(cluster.warnings)) add('warn', `${about.node}: ${warning}.`);
   return problems;
 }
