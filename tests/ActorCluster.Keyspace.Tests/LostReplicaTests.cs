@@ -5,7 +5,7 @@ using ActorCluster.Protocol.Membership;
 
 namespace ActorCluster.Keyspace.Tests;
 
-/// <summary>Tests that the map tells a partition that has lost replicas from one that is small on purpose.</summary>
+/// <summary>Tests that the map distinguishes a partition that has lost replicas from one that is small on purpose.</summary>
 public class LostReplicaTests
 {
     readonly PartitionMapPart _part = new();

@@ -171,7 +171,7 @@ public sealed class GrpcApiTests(MappedApiTests.Application application)
             (await cluster.GetMembersAsync(new GetMembersRequest(), Soon)).Members_.Select(m => (m.Name, m.State)).Single());
         using var watch = cluster.WatchMembers(new GetMembersRequest(), Soon);
         Assert.Equal("n1", (await NextAsync(watch)).AnsweredBy);
-        Assert.Equal("n1", (await cluster.GetPartitionsAsync(new GetPartitionsRequest(), Soon)).Partitions_.Single().Leader);
+        await UntilAsync(async () => (await cluster.GetPartitionsAsync(new GetPartitionsRequest(), Soon)).Partitions_.Single().Leader == "n1");
         Assert.Contains(
             (await cluster.GetGroupsAsync(new GetGroupsRequest(), Soon)).Groups_,
             group => group is { Name: "coordinator", Role: "Leader" });

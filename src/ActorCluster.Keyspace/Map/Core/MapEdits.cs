@@ -53,7 +53,7 @@ public static class MapEdits
     /// Shrinks the partitions that have no other node for the replicas of some removed members, as a drain would. Placement repairs the others.
     /// </summary>
     /// <param name="map">The current map.</param>
-    /// <param name="removed">The members that an operator has given up.</param>
+    /// <param name="removed">The members that an operator has removed.</param>
     /// <param name="staying">The members that stay.</param>
     /// <returns>The command, or null if no partition changes.</returns>
     internal static PartitionMapCommand? GiveUp(PartitionMapView map, IReadOnlySet<NodeUid> removed, IReadOnlyList<NodeUid> staying)

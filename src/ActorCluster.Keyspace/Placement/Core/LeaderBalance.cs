@@ -47,7 +47,7 @@ public sealed class LeaderBalance(LeaderBalanceOptions? options = null)
         return [.. due.Union(ordered).Select(p => (p, p.PreferredLeader))];
     }
 
-    /// <summary>Only an order that arrives while this node leads is new. After a failover, the chosen leader must prove healthy like any other.</summary>
+    /// <summary>Only an order that arrives while this node leads is new. After a failover, the chosen leader waits like any other.</summary>
     (ulong Order, long NewUntil, long NextAttempt) OrderOf(PartitionView partition, long nowMs)
     {
         if (partition.LeaderOrder == 0 || !_orders.TryGetValue(partition.Id, out var known)) return (partition.LeaderOrder, long.MinValue, 0);

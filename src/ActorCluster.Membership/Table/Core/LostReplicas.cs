@@ -6,7 +6,7 @@ namespace ActorCluster.Membership;
 
 /// <summary>
 /// Finds the replicas that were lost with a removed member, and that no node has replaced yet. A member that has left, or that an operator has
-/// given up, is no longer in the map.
+/// removed from a cluster without a spare node, is no longer in the map.
 /// </summary>
 static class LostReplicas
 {
