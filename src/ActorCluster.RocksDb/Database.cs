@@ -23,26 +23,22 @@ sealed class Database : SafeHandle
     readonly DiskRows _disk;
     readonly GroupId _group;
 
-    /// <summary>Whether the database exists only for one <see cref="LinkTo"/>. It then flushes only for that, and never compacts.</summary>
-    readonly bool _isScratch;
+    readonly DatabaseUse _use;
     volatile bool _hasFailed;
 
     [SuppressMessage("Usage", "CA1816", Justification = "This object closes the library's object after all readers have finished.")]
-    public Database(DiskRows disk, GroupId group, string directory, bool isScratch = false)
+    public Database(DiskRows disk, GroupId group, string directory, DatabaseUse use = DatabaseUse.Ordinary)
         : base(IntPtr.Zero, ownsHandle: true)
     {
-        (_disk, _group, Directory, _isScratch) = (disk, group, directory, isScratch);
+        (_disk, _group, Directory, _use) = (disk, group, directory, use);
         try
         {
-            Db = RocksDb.Open(isScratch ? disk.ScratchOptions : disk.Options, directory);
+            Db = DatabaseFiles.Open(disk, directory, use);
         }
-        catch (RocksDbException e)
+        catch (IOException)
         {
             DiskRows.TryDelete(directory);
-            if (RocksDbErrors.IsFull(e)) throw new DiskFullException(directory, e);
-            // Intact files must not be discarded because a limit was reached or a permission is missing.
-            if (RocksDbErrors.IsDamage(e)) throw new FilesDamagedException(directory, e.Message, e);
-            throw new IOException($"'{directory}' cannot be opened: {e.Message}", e);
+            throw;
         }
 
         GC.SuppressFinalize(Db);
@@ -56,8 +52,8 @@ sealed class Database : SafeHandle
 
     public string Directory { get; }
 
-    /// <summary>Gets whether a write has failed. Reads still work, but further writes need <see cref="Reopen"/>.</summary>
-    public bool HasFailed => _hasFailed;
+    /// <summary>Gets whether writes need <see cref="Reopen"/>, because the database was opened for reading or a write has failed.</summary>
+    public bool IsReadOnly => _hasFailed || _use == DatabaseUse.Reading;
 
     public override bool IsInvalid => handle == IntPtr.Zero;
 
@@ -105,11 +101,12 @@ sealed class Database : SafeHandle
     /// automatically only after ENOSPC, and its C API has no Resume (https://github.com/facebook/rocksdb/wiki/Background-Error-Handling).
     /// </summary>
     /// <exception cref="DiskFullException">There is still no space.</exception>
-    public Database Reopen(bool asScratch = false)
+    public Database Reopen(DatabaseUse use = DatabaseUse.Ordinary)
     {
-        var directory = Path.Combine(Path.GetDirectoryName(Directory)!, Guid.NewGuid().ToString("N"));
-        Checkpoint(directory, flush: false);
-        return new Database(_disk, _group, directory, asScratch);
+        var directory = _disk.NewPath();
+        if (_use == DatabaseUse.Reading) Do(() => DatabaseFiles.Share(Directory, directory, use));
+        else Checkpoint(directory, flush: false);
+        return new Database(_disk, _group, directory, use);
     }
 
     /// <summary>Returns the exception for a failed read. It reports possible damage, so that the next start verifies the files.</summary>
@@ -139,7 +136,7 @@ sealed class Database : SafeHandle
         }
 
         Db.Write(batch, WithoutLog);
-        if (!_isScratch) Db.Flush(Waiting);
+        if (_use != DatabaseUse.Scratch) Db.Flush(Waiting);
     }
 
     /// <summary>Estimates the size of a key range in the table files (https://github.com/facebook/rocksdb/wiki/Approximate-Size).</summary>

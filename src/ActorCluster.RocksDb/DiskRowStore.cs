@@ -112,7 +112,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     {
         if (_keeping is not { } ended) return;
         _keeping = null;
-        if (ended.IsRewritten) disk.Replaced.Add(_database!);
+        if (_database is not null && _database != ended.Database) disk.Replaced.Add(_database);
         _database = ended.Database;
         if (ended.Files is { } files)
         {
@@ -202,7 +202,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
 
         public void AddFiles(string directory)
         {
-            store._database = disk.OpenCopy(group, directory);
+            store._database = disk.OpenToRead(group, directory);
             store._below = new([], new DatabaseView(store._database));
             store._live.SetBase(store._below.Files!.Sizes?.LiveBytesIn(directory) ?? 0);
             disk.Opened(store);

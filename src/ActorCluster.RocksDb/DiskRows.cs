@@ -69,6 +69,10 @@ public sealed class DiskRows : IDisposable
     /// <summary>Creates an empty store for a replica of a group.</summary>
     public IRowStore NewStore(GroupId group) => new DiskRowStore(this, group);
 
+    /// <summary>Verifies the checksum of every block in a folder of a snapshot.</summary>
+    /// <exception cref="FilesDamagedException">A file is corrupt or missing.</exception>
+    public void Verify(string folder) => DatabaseFiles.Verify(this, folder);
+
     /// <summary>Deletes the files that stores have replaced and that are no longer being read. It may block.</summary>
     /// <returns>False if views still hold some of them.</returns>
     public bool TryCloseReplacedFiles() => Replaced.TryClose();
@@ -85,20 +89,14 @@ public sealed class DiskRows : IDisposable
 
     internal void Report(GroupId group, FilesDamagedException damaged) => _damaged(group, damaged);
 
-    internal Database MakeDatabase(GroupId group) => new(this, group, NewDirectory());
+    internal Database MakeDatabase(GroupId group) => new(this, group, DatabaseFiles.Create(NewPath()));
 
-    /// <summary>Opens a snapshot's database without modifying it, by hard-linking its SST files and copying the rest.</summary>
-    internal Database OpenCopy(GroupId group, string directory)
+    /// <summary>Opens a snapshot's database for reading, through hard links that outlive the snapshot.</summary>
+    internal Database OpenToRead(GroupId group, string directory)
     {
-        var copy = NewDirectory();
-        foreach (var path in Directory.GetFiles(directory))
-        {
-            var to = Path.Combine(copy, Path.GetFileName(path));
-            if (path.EndsWith(".sst", StringComparison.Ordinal)) HardLink.Make(path, to);
-            else File.Copy(path, to);
-        }
-
-        return new Database(this, group, copy);
+        var links = NewPath();
+        DatabaseFiles.Share(directory, links, DatabaseUse.Reading);
+        return new Database(this, group, links, DatabaseUse.Reading);
     }
 
     internal void Opened(IDisposable one) => _open[one] = true;
@@ -119,10 +117,10 @@ public sealed class DiskRows : IDisposable
     }
 
     /// <summary>
-    /// Creates a directory with a unique name. RocksDB cannot open a path twice in one process, and a node may restart before its previous instance
+    /// Returns a unique path for a database. RocksDB cannot open a path twice in one process, and a node may restart before its previous instance
     /// has closed everything.
     /// </summary>
-    string NewDirectory() => Directory.CreateDirectory(Path.Combine(_directory, Guid.NewGuid().ToString("N"))).FullName;
+    internal string NewPath() => Path.GetFullPath(Path.Combine(_directory, Guid.NewGuid().ToString("N")));
 
     /// <summary>
     /// Builds the non-default options, following https://github.com/facebook/rocksdb/wiki/Setup-Options-and-Basic-Tuning and

@@ -22,6 +22,8 @@ sealed class RocksDbFeature : NodeFeature, IRowEngine
     {
         public IRowStore NewStore(GroupId group) => rows.NewStore(group);
 
+        public void Verify(string folder) => rows.Verify(folder);
+
         public bool TryCloseReplacedFiles() => rows.TryCloseReplacedFiles();
 
         public void Dispose() => rows.Dispose();

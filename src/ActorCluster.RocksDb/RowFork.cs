@@ -13,7 +13,7 @@ sealed class RowFork(RowLayers layers, long liveBytes, Func<bool> isCurrent) : L
     {
         // RocksDB can link only its newest files, and not those of a view. A flush that began earlier does no harm: whichever of its rows the
         // links include are also in the layers. One that begins later is detected afterward, so neither has to wait for the other.
-        using var copy = Layers.Files!.Database.Reopen(asScratch: true);
+        using var copy = Layers.Files!.Database.Reopen(DatabaseUse.Scratch);
         if (!isCurrent()) return false;
         Layers.WriteTo(copy);
         foreach (var (from, to) in patch.Dropped)

@@ -19,7 +19,7 @@ sealed class SnapshotRows(DiskRows disk, GroupId group, Database? database, RowL
     /// <summary>Gets whether to write all rows to a new database, which then has no dead rows.</summary>
     public bool Rewrites { get; init; }
 
-    /// <summary>Gets whether <see cref="Database"/> is such a new one. The store must then release its previous one.</summary>
+    /// <summary>Gets whether <see cref="Database"/> is such a new one.</summary>
     public bool IsRewritten { get; private set; }
 
     public void Save(string directory)
@@ -51,11 +51,11 @@ sealed class SnapshotRows(DiskRows disk, GroupId group, Database? database, RowL
 
     void Merge()
     {
-        if (Database is { HasFailed: true } failed)
+        if (Database is { IsReadOnly: true } closed)
         {
             // What it did not flush is still in the layers. Its views keep it open for as long as they are read.
-            Database = failed.Reopen();
-            failed.Dispose();
+            Database = closed.Reopen();
+            closed.Dispose();
         }
 
         Database ??= disk.MakeDatabase(group);

@@ -65,6 +65,7 @@ sealed partial class NodeRowStores : IDisposable
         });
         snapshots.Whole = (group, content, folders) => new WholeSnapshot(
             content, folders, [new TablePart(_disk.NewStore(group)), new GrainStatePart(_disk.NewStore(group))], _disk.NewStore(group));
+        snapshots.VerifyFolder = _disk.Verify;
         if (wantsDisk) snapshots.Unpacker = Unpacker;
     }
 

@@ -110,17 +110,40 @@ public sealed class PartitionsInFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_read_error_condemns_shared_files_only_until_a_snapshot_has_their_checksums()
+    public void A_read_error_does_not_condemn_sound_files_that_a_split_has_shared()
     {
         var upper = Split(Filled());
-        Assert.NotNull(_store.Verify(upper.Group));
         _store.Doubt(upper.Group);
-        Assert.Throws<SnapshotDamagedException>(() => _store.Verify(upper.Group));
 
-        Write(upper);
-        Keep(upper);
-        _store.Doubt(upper.Group);
-        Assert.NotNull(_store.Verify(upper.Group));
+        AssertSnapshotHolds(upper.Group, upper.InMemory);
+
+        Assert.False(_store.IsDoubted(upper.Group));
+    }
+
+    [Fact]
+    public void A_table_that_was_rotten_before_a_split_gets_no_valid_checksum()
+    {
+        var parent = Filled();
+        Rot(Path.Combine(_disk.Root, "snapshots"), PartitionSnapshots.KeysFolder);
+        ApplySplit(parent);
+        var first = parent.OnDisk.Carried!.From(Parent);
+        _store.Save(first.Group, first.Snapshot, first.Linked!);
+
+        Assert.Throws<SnapshotDamagedException>(() => _store.Verify(first.Group));
+    }
+
+    /// <summary>A table that a compaction has written can wait for its first snapshot for days.</summary>
+    [Fact]
+    public void A_table_that_rotted_before_its_first_checksum_is_found_by_the_start_after_a_read_error()
+    {
+        var partition = Filled();
+        _disk.Keep(partition.OnDisk.Store.Rows!);
+        Rot(Path.Combine(_disk.Root, "kept-1"));
+        var meta = Keep(partition);
+
+        _store.Doubt(Parent);
+
+        Assert.Throws<SnapshotDamagedException>(() => _store.Prepare(Parent, meta, OnDisk()));
     }
 
     [Fact]
@@ -204,6 +227,18 @@ public sealed class PartitionsInFilesTests : IDisposable
         Assert.Equal(rows.Sizes!.Value.Live, restarted.Sizes!.Value.Live);
     }
 
+    /// <summary>Flips a bit in the first block of a table, in place, so that all its links have it.</summary>
+    static void Rot(string directory, string folder = "")
+    {
+        var tables = Directory.GetFiles(directory, "*.sst", SearchOption.AllDirectories);
+        var path = tables.Where(table => Path.GetDirectoryName(table)!.EndsWith(folder, StringComparison.Ordinal)).Max(StringComparer.Ordinal)!;
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        var bytes = new byte[1];
+        RandomAccess.Read(file, bytes, 100);
+        bytes[0] ^= 1;
+        RandomAccess.Write(file, bytes, 100);
+    }
+
     static PartitionStateMachine InMemory() => new(0, new TablePart(new MemoryRowStore()), new GrainStatePart()) { KeyRows = new MemoryRowStore() };
 
     static void AssertSame(PartitionStateMachine expected, PartitionStateMachine actual) =>
@@ -242,6 +277,7 @@ public sealed class PartitionsInFilesTests : IDisposable
 
     SnapshotStore OpenStore(string name) => new(_files, Path.Combine(_disk.Root, name))
     {
+        VerifyFolder = _disk.Rows.Verify,
         Whole = (_, content, folders) =>
             new WholeSnapshot(content, folders, [new TablePart(_disk.NewStore()), new GrainStatePart(_disk.NewStore())], _disk.NewStore()),
     };

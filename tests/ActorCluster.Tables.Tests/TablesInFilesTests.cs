@@ -66,6 +66,9 @@ public sealed class TablesInFilesTests : IDisposable
     [InlineData("*.sst", "shorter")]
     [InlineData("*.sst", "changed")]
     [InlineData("MANIFEST*", "changed")]
+    [InlineData("CURRENT", "changed")]
+    [InlineData("OPTIONS*", "changed")]
+    [InlineData("live-bytes", "changed")]
     public void Damage_of_a_file_is_damage_of_the_snapshot(string file, string damage)
     {
         var machine = OnDisk();
@@ -78,11 +81,57 @@ public sealed class TablesInFilesTests : IDisposable
         File.Delete(path); // the live database has the same file
         if (damage != "missing") File.WriteAllBytes(path, damage == "shorter" ? bytes[..^1] : bytes);
 
-        if (damage != "changed" || file == "list") Assert.Equal(Group, Assert.Throws<SnapshotDamagedException>(() => store.Newest(Group)).Group);
-        else Assert.NotNull(store.Newest(Group)); // startup does not read all files
+        // Startup reads only the end of a table.
+        if (damage == "changed" && file == "*.sst" && bytes.Length > 2 * 4096) Assert.NotNull(store.Newest(Group));
+        else Assert.Equal(Group, Assert.Throws<SnapshotDamagedException>(() => store.Newest(Group)).Group);
         Assert.Throws<SnapshotDamagedException>(() => store.Verify(Group));
         store.PutAside(Group);
         Assert.Null(OpenStore().Newest(Group));
+    }
+
+    [Fact]
+    public void The_files_of_an_older_snapshot_are_damage_although_they_match_their_list()
+    {
+        var (machine, store) = (OnDisk(), OpenStore());
+        var (snapshots, older) = (Path.Combine(_disk.Root, "snapshots"), Path.Combine(_disk.Root, "older"));
+        Write(machine, 1);
+        Keep(store, machine);
+        Directory.Move(Assert.Single(Directory.GetDirectories(snapshots)), older);
+        Write(machine, 2);
+        Keep(store, machine);
+        var newer = Assert.Single(Directory.GetDirectories(snapshots));
+        Directory.Delete(newer, recursive: true);
+        Directory.Move(older, newer);
+
+        Assert.Throws<SnapshotDamagedException>(() => store.Newest(Group));
+    }
+
+    /// <summary>A checkpoint copies the MANIFEST of the open database, so one that rots there gets a valid checksum in the next snapshot.</summary>
+    [Fact]
+    public void No_flipped_bit_in_a_MANIFEST_without_a_checksum_hides_rows()
+    {
+        using var rows = _disk.NewStore();
+        var directory = "";
+        for (byte key = 1; key <= 3; key++)
+        {
+            rows.Set([key], ByteString.CopyFrom(key));
+            directory = _disk.Keep(rows);
+        }
+
+        var path = Assert.Single(Directory.GetFiles(directory, "MANIFEST*"));
+        var sound = File.ReadAllBytes(path);
+
+        // RocksDB mistakes a record whose length exceeds the file for a torn write. A record is a checksum, a length, a type and a body.
+        for (var record = 0; record < sound.Length; record += 7 + BitConverter.ToUInt16(sound, record + 4))
+        {
+            var rotten = sound.ToArray();
+            rotten[record + 5] ^= 0x40;
+            File.WriteAllBytes(path, rotten);
+            using var load = rows.BeginLoad();
+            if (Record.Exception(() => load.AddFiles(directory)) is FilesDamagedException) continue;
+            using var loaded = load.Complete();
+            Assert.Equal(3, loaded.Read([], null).Count());
+        }
     }
 
     [Fact]
@@ -103,6 +152,7 @@ public sealed class TablesInFilesTests : IDisposable
 
     SnapshotStore OpenStore() => new(OsFileSystem.Instance, Path.Combine(_disk.Root, "snapshots"))
     {
+        VerifyFolder = _disk.Rows.Verify,
         Whole = (_, content, folders) => new WholeSnapshot(content, folders, [new TablePart(_disk.NewStore())], _disk.NewStore()),
     };
 

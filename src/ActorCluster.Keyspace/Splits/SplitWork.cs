@@ -33,7 +33,7 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
         var parent = partition.CarriedBy is { } group ? find(group) : null;
         var mayCarry = parent is not null || (partition.CarriedBy is { } from && state.Map?.ByGroup(from)?.MayHaveReplica(state.Self) == true);
         var beginning = SplitSteps.Begin(partition, state.Self, parent?.Carried, mayCarry);
-        if (beginning == Beginning.WithState) first = parent!.Carried;
+        if (beginning == Beginning.WithState) first = parent!.Carried!.From(parent.Partition.Group);
         return beginning != Beginning.Later;
     }
 

@@ -100,6 +100,9 @@ public interface IStateInFiles : IStateSnapshot
 
     /// <summary>Gets whether most files are links to those of another group, which must not be read while requests wait for this one.</summary>
     internal bool SharesFiles => false;
+
+    /// <summary>Gets that other group, if it is known. The linked files keep the checksums that its snapshot has for them.</summary>
+    internal Protocol.GroupId? Parent => null;
 }
 
 /// <summary>The folders that hold the files of a snapshot.</summary>

@@ -92,7 +92,7 @@ public sealed class OsFileSystem : IFileSystem
     }
 
     /// <summary>ENOSPC and EDQUOT on Unix; ERROR_DISK_FULL, ERROR_HANDLE_DISK_FULL and ERROR_DISK_QUOTA_EXCEEDED on Windows.</summary>
-    static bool IsDiskFull(IOException e) => OperatingSystem.IsWindows()
+    internal static bool IsDiskFull(IOException e) => OperatingSystem.IsWindows()
         ? (e.HResult & 0xffff) is 0x70 or 0x27 or 0x50f
         : e.HResult == 28 || e.HResult == (OperatingSystem.IsMacOS() ? 69 : 122);
 

@@ -54,6 +54,12 @@ public sealed partial class SnapshotStore : ISnapshotStore
     /// <summary>Gets or sets the inverse of <see cref="Whole"/>, which returns null for a group whose state has no files on this node.</summary>
     public Func<GroupId, ISnapshotUnpacker?>? Unpacker { get; set; }
 
+    /// <summary>
+    /// Gets or sets the action that has the storage engine verify a folder of a snapshot by its own checksums. It throws
+    /// <see cref="FilesDamagedException"/>. Only the engine can find damage that a table had before the store computed its checksum.
+    /// </summary>
+    internal Action<string>? VerifyFolder { get; set; }
+
     /// <summary>Gets the groups that have a snapshot, ordered by id.</summary>
     public IReadOnlyList<GroupId> Groups
     {
@@ -113,7 +119,8 @@ public sealed partial class SnapshotStore : ISnapshotStore
             if (inFiles is null) return WriteFile(path, group, meta, write);
             DeleteFiles(directory); // left by a damaged snapshot that was quarantined
             _files.CreateDirectory(directory);
-            var known = before is null ? null : SnapshotFiles.DirectoryOf(before);
+            var shared = inFiles.Parent is { } parent ? NewestPath(parent) : before;
+            var known = shared is null ? [] : SnapshotFiles.EntriesOf(_files, shared);
             long Seal() => SnapshotFiles.Seal(_files, directory, known, readsTables: !inFiles.SharesFiles);
             return WriteFile(path, group, meta, output => inFiles.Save(output, directory), Seal);
         }
@@ -160,7 +167,7 @@ public sealed partial class SnapshotStore : ISnapshotStore
         using var unchanged = ReplacementLock(group).EnterScope();
         using var file = _files.Open(path, FileOpening.Read);
         var meta = Checked(SnapshotFormat.ReadHeader(file, path, group).Meta, newest, path, group);
-        if (meta.FilesBytes > 0) SnapshotFiles.Check(_files, path, group, content: false);
+        if (meta.FilesBytes > 0) SnapshotFiles.Check(_files, path, group, content: false, meta.FilesBytes);
         return meta;
     }
 
@@ -202,6 +209,7 @@ public sealed partial class SnapshotStore : ISnapshotStore
 
     public Action Prepare(GroupId group, SnapshotMeta meta, IStateMachine machine)
     {
+        if (IsDoubted(group)) Verify(group);
         using var content = Open(group, meta);
         if (meta.FilesBytes == 0) return machine.Prepare(content);
         var path = PathOf(group, meta.Index, meta.Term);
@@ -224,22 +232,13 @@ public sealed partial class SnapshotStore : ISnapshotStore
 
     public void Doubt(GroupId group)
     {
-        (ulong Index, ulong Term) newest;
-        lock (_gate)
-        {
-            if (!_newest.TryGetValue(group, out newest)) return;
-        }
-
-        _files.Open(PathOf(group, newest.Index, newest.Term) + DoubtedExtension, FileOpening.Create).Dispose();
+        if (NewestPath(group) is not { } path) return;
+        _files.Open(path + DoubtedExtension, FileOpening.Create).Dispose();
         _files.SyncDirectory(_directory);
     }
 
     /// <summary>Returns whether <see cref="Doubt"/> was called and the snapshot has not been verified since.</summary>
-    public bool IsDoubted(GroupId group)
-    {
-        lock (_gate)
-            return _newest.TryGetValue(group, out var newest) && _files.FileExists(PathOf(group, newest.Index, newest.Term) + DoubtedExtension);
-    }
+    public bool IsDoubted(GroupId group) => NewestPath(group) is { } path && _files.FileExists(path + DoubtedExtension);
 
     /// <summary>Verifies the whole latest snapshot of a group.</summary>
     /// <returns>The snapshot's metadata, or null if there is no snapshot.</returns>
@@ -250,8 +249,20 @@ public sealed partial class SnapshotStore : ISnapshotStore
         var path = PathOf(group, meta.Index, meta.Term);
         var sound = SnapshotFormat.Verify(_files, path, group);
         if (!_files.FileExists(path + DoubtedExtension)) return sound;
-        if (meta.FilesBytes > 0 && SnapshotFiles.LacksChecksums(_files, path))
-            throw new SnapshotDamagedException(path, group, "a read has failed, and the files from a split have no checksums yet to rule out damage");
+        if (meta.FilesBytes > 0)
+        {
+            if (VerifyFolder is not { } verify) return sound; // The doubt remains until the engine is open, and Prepare then resolves it.
+            var directory = SnapshotFiles.DirectoryOf(path);
+            try
+            {
+                foreach (var folder in _files.ListDirectories(directory)) verify(Path.Combine(directory, folder));
+            }
+            catch (FilesDamagedException e)
+            {
+                throw new SnapshotDamagedException(path, group, e.Reason);
+            }
+        }
+
         _files.Delete(path + DoubtedExtension);
         return sound;
     }
@@ -367,6 +378,11 @@ public sealed partial class SnapshotStore : ISnapshotStore
         (meta.Index, meta.Term) == expected
             ? meta
             : throw new SnapshotDamagedException(path, group, $"the header specifies index {meta.Index} of term {meta.Term}");
+
+    string? NewestPath(GroupId group)
+    {
+        lock (_gate) return _newest.TryGetValue(group, out var newest) ? PathOf(group, newest.Index, newest.Term) : null;
+    }
 
     string PathOf(GroupId group, ulong index, ulong term) => Path.Combine(_directory, SnapshotFormat.FileName(group, index, term));
 }

@@ -23,6 +23,10 @@ interface IRowStoreFactory : IDisposable
     /// <summary>Creates an empty store for a replica of a group.</summary>
     IRowStore NewStore(GroupId group);
 
+    /// <summary>Verifies a folder of a snapshot by the engine's own checksums.</summary>
+    /// <exception cref="FilesDamagedException">A file is corrupt or missing.</exception>
+    void Verify(string folder);
+
     /// <summary>Deletes the files that stores have replaced and that are no longer being read. It may block.</summary>
     /// <returns>False if views still hold some of them.</returns>
     bool TryCloseReplacedFiles() => true;

@@ -32,10 +32,29 @@ public sealed class SplitOff
     /// <summary>Gets the same state in a form that shares the parent's files on this node, or null if it has none to share.</summary>
     internal IStateInFiles? Linked { get; init; }
 
+    /// <summary>Gets the group that was split, or the upper one of a merge, if <see cref="From"/> has named it.</summary>
+    internal GroupId? Parent { get; private init; }
+
+    /// <summary>Returns the same state with its <see cref="Parent"/>, which a state machine does not know.</summary>
+    internal SplitOff From(GroupId parent) => new(State, _chunks) { Parent = parent, Linked = Linked is null ? null : new FilesOf(parent, Linked) };
+
     /// <summary>Writes the content of the initial snapshot.</summary>
     public void WriteTo(Stream output)
     {
         using var writer = new CodedOutputStream(output, leaveOpen: true);
         foreach (var chunk in _chunks) writer.WriteBytes(chunk); // length-prefixed
+    }
+
+    sealed class FilesOf(GroupId parent, IStateInFiles state) : IStateInFiles
+    {
+        public ulong AppliedIndex => state.AppliedIndex;
+
+        public bool SharesFiles => true;
+
+        public GroupId? Parent => parent;
+
+        public void WriteTo(Stream output) => state.WriteTo(output);
+
+        public void Save(Stream output, string directory) => state.Save(output, directory);
     }
 }

@@ -36,6 +36,8 @@ sealed class EagerRowEngine : IRowEngine
     {
         public IRowStore NewStore(GroupId group) => disk.NewStore(group);
 
+        public void Verify(string folder) => disk.Verify(folder);
+
         public bool TryCloseReplacedFiles() => disk.TryCloseReplacedFiles();
 
         public void Dispose()
