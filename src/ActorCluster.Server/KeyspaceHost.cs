@@ -83,7 +83,7 @@ sealed class KeyspaceHost(
     public TableCaller Tables => field ??= new TableCaller(_runtime.Caller);
 
     /// <summary>Gets the service that proposes changes to the partition map.</summary>
-    public MapChanges Map => field ??= new MapChanges(member.Membership, member.Links, setup.Time) { BeforeSplit = Flush.RunAsync };
+    public MapChanges Map => field ??= new MapChanges(member.Membership, member.Links, setup.Time) { Prepare = NewGroups.RunAsync };
 
     /// <summary>Gets the load reports of the partitions.</summary>
     public LoadReports Loads => _loads ??= new LoadReports(State, member.Links, options, setup.Time);
@@ -91,7 +91,7 @@ sealed class KeyspaceHost(
     /// <summary>Gets the node's view of the partitions and their leaders.</summary>
     public KeyspaceState State => _runtime.State;
 
-    SplitFlush Flush => field ??= new(State, member.Links, group => member.Raft!.AskForSnapshot(group), options.RequestTimeout / 2, setup.Time);
+    NewGroupPreparation NewGroups => field ??= new(State, member.Links, () => member.Raft!, options.RequestTimeout / 2, setup.Time);
 
     /// <inheritdoc cref="GrainRuntime.ApplicationVersions"/>
     public IEnumerable<string> ApplicationVersions() => _runtime.ApplicationVersions;
@@ -114,7 +114,7 @@ sealed class KeyspaceHost(
         _runtime.Start(system, member.Links, Replicas(), ReportSettled);
         new TableService(State, options, member.Links.Deadlines) { CommitTimes = new CommitTimes(Tables) }.Serve(member.Links.Handlers);
         Map.Serve();
-        Flush.Serve();
+        NewGroups.Serve();
         builds.Serve();
         _chores = TableMaintenanceActor.Spawn(
             system,
@@ -235,6 +235,7 @@ sealed class KeyspaceHost(
         {
             Open = (group, voters, machine) => Try(() => replicas.Open(group, voters, machine)),
             Found = (state, machine) => Try(() => replicas.Found(state, machine)),
+            TryReserveForMergeAsync = async lower => await NewGroups.RunAsync(lower, mergesNext: true, CancellationToken.None) is null,
         };
     }
 

@@ -49,6 +49,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>Gets the nodes whose full memory makes this node reject writes.</summary>
     internal FullFollowers FullFollowers { get; } = new();
 
+    /// <summary>Gets the other members that report a full disk.</summary>
+    internal Membership.Member[] FullDisks { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
+
     /// <summary>Occurs when this node learns a new capability level of the cluster. Its handlers must not block.</summary>
     internal event Action? CapabilityChanged;
 
@@ -247,6 +250,7 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     {
         var level = _members.Capability;
         _members = members;
+        FullDisks = [.. members.Members.Values.Where(m => m.Uid != Self && m.Impairment == Impairment.DiskFull && !m.Node.Fitness.IsRecovering)];
         if (members.Capability != level) CapabilityChanged?.Invoke();
         if (members.Partitions is not { } map || (_map is { } current && map.Version <= current.Version)) return false;
         _map = PartitionMapView.Of(map);

@@ -15,8 +15,8 @@ public sealed class MapChanges(MembershipService membership, NodeLinks links, Ti
 {
     readonly CoordinatorLeader _leader = new(membership, links, time);
 
-    /// <summary>Gets the work that precedes the request for a split, or null.</summary>
-    internal Func<PlanSplit, CancellationToken, Task>? BeforeSplit { get; init; }
+    /// <summary>Gets the work that precedes the request for a change and may reject it, or null.</summary>
+    internal Func<PartitionMapCommand, CancellationToken, Task<Failure?>>? Prepare { get; init; }
 
     /// <summary>Registers the handler for map changes that other nodes request.</summary>
     public void Serve() => links.Handlers.Answer(
@@ -30,7 +30,7 @@ public sealed class MapChanges(MembershipService membership, NodeLinks links, Ti
     /// <returns>The current map version, and the failure if nothing was changed.</returns>
     public async Task<PartitionMapReply> AskAsync(PartitionMapCommand command, CancellationToken ct)
     {
-        if (command.Split is { } split && BeforeSplit is { } prepare) await prepare(split, ct);
+        if (Prepare is { } prepare && await prepare(command, ct) is { } rejection) return Fail(rejection);
         var (answer, failure) = await _leader.AskAsync(
             () => new LinkMessage { ChangeMap = command }, static answer => answer.MapChanged?.Failure, ct);
         return answer?.MapChanged ?? Fail(failure);

@@ -37,7 +37,8 @@ sealed class MergeWork(
         {
             if (find(result.Group) is not null || !result.Founders.Contains(state.Self)) continue;
             if (replicas.IsKnown(result.Group)) yield return (result, null);
-            else if (find(lower.Group)?.Ended is { } a && find(upper.Group)?.Ended is { } b) yield return (result, UnitedState.Of(a, b, result));
+            else if (find(lower.Group)?.Ended is { } a && find(upper.Group)?.Ended is { } b)
+                yield return (result, UnitedState.Of(a, b, result).From(lower.Group));
         }
     }
 
@@ -69,19 +70,29 @@ sealed class MergeWork(
         PartitionReplica lower,
         PartitionReplica upper)
     {
+        var hasSpace = true;
         if (_busy.Contains(partition.Group) || NextStep() is null) return;
         _busy.Add(partition.Group);
-
-        // Once the upper partition has ended, its keys wait for the lower one.
-        context.ReenterAfter(state.Handovers.RunAsync(partition.Id, time, ProposeAsync, isUrgent: upper.Place.HasEnded), async ended =>
+        context.ReenterAfter(RunAsync(), async ended =>
         {
             _busy.Remove(partition.Group);
             await ended;
             GoOn(context); // the other partition may end now, or the rejection can be reported
         });
 
+        async Task RunAsync()
+        {
+            // The upper partition's end is final, and neither half serves until the result has been written.
+            if (replica == upper) hasSpace = await replicas.TryReserveForMergeAsync(merge.Lower);
+
+            // Once the upper partition has ended, its keys wait for the lower one.
+            await state.Handovers.RunAsync(partition.Id, time, ProposeAsync, isUrgent: upper.Place.HasEnded);
+        }
+
+        bool IsTooLarge() => !hasSpace || upper.IsTooLargeWith(lower);
+
         (ByteString Command, ClockStamp Clock)? NextStep() => replica.ClockForEnd is { } clock
-            && MergeSteps.Next(map, merge, partition, lower.Place, upper.Place, upper.IsTooLargeWith(lower), replica.NowMs, clock.Ms) is { } command
+            && MergeSteps.Next(map, merge, partition, lower.Place, upper.Place, IsTooLarge(), replica.NowMs, clock.Ms) is { } command
                 ? (command, clock)
                 : null;
 

@@ -403,7 +403,7 @@ public sealed partial class PartitionReplica(
     /// never rejects a command for its size.
     /// </summary>
     public Failure? Full() => LimitedBytes < options.MaxPartitionBytes
-        ? options.Memory.State.Full() ?? FollowerFull(factor: 1) ?? options.Memory.Logs.Full()
+        ? DiskFull() ?? options.Memory.State.Full() ?? FollowerFull(factor: 1) ?? options.Memory.Logs.Full()
         : Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} holds about {LimitedBytes} bytes; at most {options.MaxPartitionBytes} are allowed");
 
@@ -452,8 +452,8 @@ public sealed partial class PartitionReplica(
     /// <summary>Removes the keys of ended leases through the log. Called on the leader; costs nothing while no key has a lease.</summary>
     internal Task SweepLeasesAsync() => machine.Leased.Latest.IsEmpty ? Task.CompletedTask : Leases.SweepAsync();
 
-    /// <summary>Gets whether the log entries fill their share of the memory, so that even a write that stores no more has to wait.</summary>
-    internal bool IsLogFull => options.Memory.Logs.Full() is not null;
+    /// <summary>Gets whether the log fills the disk or its share of the memory, so that even a write that stores no more has to wait.</summary>
+    internal bool IsLogFull => (DiskFull() ?? options.Memory.Logs.Full()) is not null;
 
     /// <summary>Gets whether the stored state is less than an eighth above its limits. Only work that frees memory later may use that.</summary>
     internal bool HasReserve => IsBelow(1.125);
@@ -466,7 +466,7 @@ public sealed partial class PartitionReplica(
 
     bool IsBelow(double factor) =>
         LimitedBytes < options.MaxPartitionBytes * factor && options.Memory.State.Used < options.Memory.State.Limit * factor
-        && FollowerFull(factor) is null;
+        && (DiskFull() ?? FollowerFull(factor)) is null;
 
     Failure TooMany() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} has reached its limit of {options.MaxInFlightPerPartition} in-flight requests; retry later");

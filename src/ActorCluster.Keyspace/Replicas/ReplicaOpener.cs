@@ -15,7 +15,7 @@ sealed class ReplicaOpener(PartitionHost.Services services)
 {
     const long MaxJournalBytes = 64 * 1024 * 1024;
 
-    /// <summary>The groups whose replicas could not be created because the disk was full.</summary>
+    /// <summary>The groups whose replicas could not be opened because the disk was full.</summary>
     readonly HashSet<GroupId> _withoutRoom = [];
 
     public bool IsBusy { get; private set; }
@@ -95,7 +95,7 @@ sealed class ReplicaOpener(PartitionHost.Services services)
                     partition.IsFromSplit ? [.. partition.Founders.Where(f => f != services.State.Self)] : partition.Founders,
                     machine);
         }
-        catch (DiskFullException) when (first is not null)
+        catch (DiskFullException)
         {
             return new NoRoom(partition.Group); // nothing was acknowledged yet, so it can be retried
         }
@@ -119,7 +119,7 @@ sealed class ReplicaOpener(PartitionHost.Services services)
     /// <summary>Signals that a split changed a partition's range.</summary>
     public sealed record PlaceChanged(GroupId Group);
 
-    /// <summary>Signals that the disk is too full to create a replica.</summary>
+    /// <summary>Signals that the disk is too full to open a replica.</summary>
     public sealed record NoRoom(GroupId Group);
 
     /// <summary>Signals that all missing replicas have been opened.</summary>

@@ -30,6 +30,9 @@ public sealed record ReplicaStore(OpenReplica Open, Func<GroupId, bool> IsOnDisk
     public Func<SplitOff, IStateMachine, IReplicaGroup> Found { get; init; } = static (state, _) =>
         throw new NotSupportedException($"this store cannot create group {state.Group}");
 
+    /// <summary>Gets a function that has the replicas of a merge reserve disk space for its result, and returns whether enough of them can.</summary>
+    internal Func<PartitionView, Task<bool>> TryReserveForMergeAsync { get; init; } = static _ => Task.FromResult(true);
+
     /// <summary>Gets the action that announces how many replicas are about to open, each of which may need an election.</summary>
     internal Action<int> Expect { get; init; } = static _ => { };
 
@@ -46,9 +49,14 @@ public sealed record ReplicaStore(OpenReplica Open, Func<GroupId, bool> IsOnDisk
         {
             Expect = host.Watch.Expect,
             IsKnown = group => held.ContainsKey(group) || host.IsKnown(group),
-            Found = (state, machine) => state.Linked is { } linked
-                ? host.FoundInFiles(state.Group, state.Snapshot, linked, () => machine)
-                : host.Found(state.Group, state.Snapshot, state.WriteTo, () => machine),
+            Found = (state, machine) =>
+            {
+                var group = state.Linked is { } linked
+                    ? host.FoundInFiles(state.Group, state.Snapshot, linked, () => machine)
+                    : host.Found(state.Group, state.Snapshot, state.WriteTo, () => machine);
+                if (state.Parent is { } parent) host.Reserve?.EndHold(parent);
+                return group;
+            },
         };
     }
 }

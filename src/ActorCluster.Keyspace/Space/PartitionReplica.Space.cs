@@ -1,3 +1,5 @@
+using ActorCluster.Protocol;
+
 namespace ActorCluster.Keyspace.Actors;
 
 public sealed partial class PartitionReplica
@@ -9,5 +11,17 @@ public sealed partial class PartitionReplica
     internal long ResidentRows => machine.ResidentRows;
 
     /// <inheritdoc cref="Space.FullFollowers.Check"/>
-    Protocol.Failure? FollowerFull(double factor) => Cluster?.FullFollowers.Check(Cluster.Map, partition.Id, factor);
+    Failure? FollowerFull(double factor) => Cluster?.FullFollowers.Check(Cluster.Map, partition.Id, factor);
+
+    /// <summary>Returns the failure for a write if this disk is full, or so many others that each commit would use up their last space.</summary>
+    Failure? DiskFull()
+    {
+        if (group.IsDiskFull) return Failures.NotExecuted(ErrorCode.Overloaded, "the disk of this node is full");
+        if (Cluster is not { FullDisks: { Length: > 0 } full } || Cluster.Map?.ById(partition.Id)?.Replicas is not { } replicas) return null;
+        string[] names = [.. full.Where(member => replicas.Contains(member.Uid)).Select(member => member.Name)];
+        return names.Length > (replicas.Count - 1) / 2
+            ? Failures.NotExecuted(
+                ErrorCode.Overloaded, $"partition {partition.Id} needs a replica on {string.Join(" or ", names)}, whose disk is full")
+            : null;
+    }
 }

@@ -28,6 +28,7 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
     readonly ILogger _logger = loggers.CreateLogger<MembershipHost>();
     readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly NodeDirectory _nodes = new();
+    readonly DiskReserve _reserve = new(files, directory, time);
     ReadingLog? _reading;
     TimedLog? _log;
     LogWriter? _writer;
@@ -85,9 +86,13 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
 
     /// <summary>Opens and locks the data directory.</summary>
     /// <exception cref="StorageException">The directory is in use or corrupt.</exception>
-    public void OpenDirectory() => Identity = NodeIdentityStore.Open(files, directory, Chance());
+    public void OpenDirectory() => Identity = NodeIdentityStore.Open(new EssentialFiles(files, _reserve, static _ => true), directory, Chance());
 
-    public void CloseDirectory() => Identity?.Dispose();
+    public void CloseDirectory()
+    {
+        _reserve.Dispose();
+        Identity?.Dispose();
+    }
 
     /// <summary>Opens and reads the log, which can take minutes if the log is large.</summary>
     /// <exception cref="StorageException">The log is missing or too corrupt to use.</exception>
@@ -95,9 +100,11 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
     public void OpenLog(NodeLogOptions options, LogWriterOptions writing, CancellationToken giveUp = default)
     {
         // A node joins a cluster only after creating its log. If a member's log is missing, it was lost, along with its replicas' promises.
-        _reading = new ReadingLog(files, directory, giveUp);
+        _reading = new ReadingLog(new EssentialFiles(files, _reserve, NodeStorage.IsEssential), directory, giveUp);
         _storage = NodeStorage.Open(_reading, directory, options, ranBefore: Identity.ClusterId.Length > 0, verify: false);
         foreach (var damage in _storage.Damages) LogDamaged(name, damage);
+        _storage.Snapshots.Reserve = _reserve;
+        _reserve.Start(error => _failed.TrySetException(error));
         _logLimit = options.LimitBytes;
         _log = new TimedLog(_storage.Log, time);
         _writer = new LogWriter(_log, writing, time);
@@ -136,7 +143,7 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
     public void MakeMembership(ActorSystem system, MembershipOptions options, IEnumerable<ICoordinatorPart> parts)
     {
         Links.IntroduceAs(system.Address, system.Id);
-        options = options with { IsDiskFull = () => _writer!.IsShortOfSpace };
+        options = options with { IsDiskFull = () => _writer!.IsShortOfSpace || _reserve.IsShort };
         Membership = new MembershipService(
             system, Links, Identity, options, StartCoordinator, parts, time, Chance(), loggers, _nodes, () => Raft!.ForgetAsync(GroupId.Coordinator));
         Watch(Membership.Failed);
@@ -149,7 +156,10 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
         var snapshots = options.Snapshots with { ScratchFiles = files, ScratchDirectory = Path.Combine(directory, "scratch") };
         Raft = new RaftHost(
             system, Links, Identity.Uid, Identity.Incarnation, _writer!, _storage.Snapshots, _snapshots!, _nodes,
-            options with { Snapshots = snapshots }, time, Chance(), loggers);
+            options with { Snapshots = snapshots }, time, Chance(), loggers)
+        {
+            Reserve = _reserve,
+        };
         Watch(Raft.Failed);
         Membership.Changed += members => Raft.SetImpaired(members.Find(members.Self) is { IsImpaired: true });
         Warnings = new NodeWarnings(name, time, _logger);

@@ -125,7 +125,7 @@ public sealed partial class RaftHost : IAsyncDisposable
     /// <summary>Gets the groups that have a replica on this node, ordered by id.</summary>
     public IReadOnlyList<IReplicaGroup> Groups => _groups;
 
-    /// <summary>Gets a value that indicates whether the disk is full, so that the node accepts no proposals.</summary>
+    /// <summary>Gets a value that indicates whether the disk is full, so that the node accepts no writes that store more.</summary>
     public bool IsDiskFull => Log.IsShortOfSpace;
 
     /// <summary>
@@ -133,6 +133,9 @@ public sealed partial class RaftHost : IAsyncDisposable
     /// this node.
     /// </summary>
     public TimeSpan? SilentFor(NodeUid peer) => Watch.SilentFor(peer);
+
+    /// <summary>Gets the space for the first snapshot of a group on a full disk, or null if there is none.</summary>
+    internal DiskReserve? Reserve { get; init; }
 
     internal ILogWriter Log { get; }
     internal ISnapshotStore Snapshots { get; }
@@ -199,7 +202,8 @@ public sealed partial class RaftHost : IAsyncDisposable
     {
         Invariant.Check(!IsKnown(id), $"cannot create group {id}: this node already has state for it");
         // The snapshot must be durable before the log refers to the group. A crash in between leaves a file that the next start removes.
-        var saved = save();
+        // Requests wait for this group, but the next start needs some of the reserve too.
+        var saved = Reserve is { } reserve ? reserve.Use(save, keptBytes: DiskReserve.UsualBytes / 2) : save();
         var state = new HardState(first.Term, NodeUid.None, first.Index);
         Log.Submit(new LogWrite(id, state, [], Snapshot: saved, Config: first.Config), static () => { });
         return Start(new RecoveredGroup(id, state, first.Config, saved, []), stateMachine);
@@ -272,6 +276,7 @@ public sealed partial class RaftHost : IAsyncDisposable
             {
                 FirstConfig = recovered.InitialConfig,
                 Peers = PeersIn(core),
+                Log = Log,
             };
             var firstReadId = _random.NextUInt64();
             var mailbox = new UnboundedMailboxQueue();
@@ -404,6 +409,9 @@ public sealed partial class RaftHost : IAsyncDisposable
     }
 
     internal TimeProvider Time => _time;
+
+    /// <summary>Returns whether the log takes no more commands of a group. Its last space is for elections and for replacing nodes.</summary>
+    internal bool HasNoSpaceFor(GroupId group) => Log.IsNearlyOutOfSpace && group != GroupId.Coordinator;
 
     /// <summary>Runs work on a dedicated thread, so that blocking disk I/O does not take thread pool threads away from the actors.</summary>
     internal void RunBlocking(Action work)

@@ -16,6 +16,9 @@ public interface IReplicaGroup
     /// </summary>
     GroupStatus Status { get; }
 
+    /// <summary>Gets whether the log is in its last segment. The owner must then leave that space to the commands that store no more.</summary>
+    internal bool IsDiskFull => false;
+
     /// <summary>
     /// Commits and applies a command, if this replica is the leader. The task completes when this replica has applied the command (Committed), when
     /// the command is certain never to be applied (NotExecuted), or when the outcome cannot be determined (Unknown).

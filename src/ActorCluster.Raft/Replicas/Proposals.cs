@@ -27,7 +27,7 @@ sealed class Proposals(RaftHost host, RaftNode core, ReplicaGroup handle, Replic
     {
         if (proposal.RequiredTerm is { } term && term != core.Term) refusals.Refuse(proposal, ErrorCode.NotLeader, $"term {term} has ended");
         else if (host.Log.IsCongested) refusals.Refuse(proposal, ErrorCode.Overloaded, "the node's disk cannot keep up with log writes");
-        else if (host.Log.IsShortOfSpace) refusals.Refuse(proposal, ErrorCode.Overloaded, "the disk of this node is full");
+        else if (host.HasNoSpaceFor(core.Group)) refusals.Refuse(proposal, ErrorCode.Overloaded, "the disk of this node is full");
         else if (proposal.TrySubmit()) return Append(proposal);
         else handle.Release(proposal); // the caller canceled it
         return 0;

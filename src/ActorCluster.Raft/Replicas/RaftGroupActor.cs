@@ -228,7 +228,8 @@ sealed class RaftGroupActor : IActor
     /// its term and configuration entries.
     /// </summary>
     bool HasNoRoomFor(AppendRequest append) =>
-        _host.Log.IsFull || _applying.HoldsBackTooMuch || (_host.Log.IsNearlyOutOfSpace && append.Entries.Any(e => e.Kind == EntryKind.Command));
+        _host.Log.IsFull || _applying.HoldsBackTooMuch
+        || (_host.HasNoSpaceFor(_core.Group) && append.Entries.Any(e => e.Kind == EntryKind.Command));
 
     void Tick()
     {

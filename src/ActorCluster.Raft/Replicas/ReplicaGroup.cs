@@ -66,6 +66,11 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
     /// <summary>The configuration that the replica was created with.</summary>
     public required GroupConfig FirstConfig { get; init; }
 
+    /// <summary>Gets the node's log, or null if the group has none.</summary>
+    public Storage.ILogWriter? Log { get; init; }
+
+    bool IReplicaGroup.IsDiskFull => Log is { IsShortOfSpace: true };
+
     public GroupStatus Status
     {
         get => _status;

@@ -147,6 +147,10 @@ sealed partial class SnapshotOutbox(
                 var meta = store.Newest(group) ?? throw new IOException($"the store has no snapshot of group {group}");
                 return AsItTravels(meta, store.OpenWhole(group, meta));
             }
+            catch (DiskFullException)
+            {
+                throw; // The snapshot is intact, so the transfer is retried.
+            }
             catch (IOException) when (attempt < 3)
             {
                 // The snapshot was replaced in the meantime. The retry finds the newer one, and a save takes longer than a retry.

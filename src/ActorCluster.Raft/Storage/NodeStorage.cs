@@ -78,6 +78,11 @@ public sealed class NodeStorage : IDisposable
 
     public void Dispose() => Log.Dispose();
 
+    /// <summary>Returns whether a file may use the <see cref="DiskReserve"/>. The whole log waits while the votes have no space.</summary>
+    internal static bool IsEssential(string path) =>
+        Path.GetFileName(Path.GetDirectoryName(path)) == NodeLog.VotesDirectory
+        || path.EndsWith(SnapshotStore.DoubtedExtension, StringComparison.Ordinal);
+
     static (List<RecoveredGroup> Groups, List<LogDamage> Damages) Meet(NodeLog log, SnapshotStore snapshots, bool verify)
     {
         var groups = new List<RecoveredGroup>(log.Recovered.Count);

@@ -11,11 +11,12 @@ namespace ActorCluster.Raft.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SnapshotStore : ISnapshotStore
 {
+    internal const string DoubtedExtension = ".doubted";
+
     const string UnfinishedExtension = ".new";
     const string DamagedExtension = ".damaged";
     const string DivergedExtension = ".diverged";
     const string HealedExtension = ".healed";
-    const string DoubtedExtension = ".doubted";
 
     readonly IFileSystem _files;
     readonly string _directory;
@@ -59,6 +60,9 @@ public sealed partial class SnapshotStore : ISnapshotStore
     /// <see cref="FilesDamagedException"/>. Only the engine can find damage that a table had before the store computed its checksum.
     /// </summary>
     internal Action<string>? VerifyFolder { get; set; }
+
+    /// <summary>Gets or sets the space for opening row files on a full disk, which takes a directory of links.</summary>
+    internal DiskReserve? Reserve { get; set; }
 
     /// <summary>Gets the groups that have a snapshot, ordered by id.</summary>
     public IReadOnlyList<GroupId> Groups
@@ -189,7 +193,17 @@ public sealed partial class SnapshotStore : ISnapshotStore
         }
     }
 
-    public Stream OpenWhole(GroupId group, SnapshotMeta meta)
+    public Stream OpenWhole(GroupId group, SnapshotMeta meta) => WithReserve(() => OpenWholeOnce(group, meta));
+
+    public Action Prepare(GroupId group, SnapshotMeta meta, IStateMachine machine)
+    {
+        if (IsDoubted(group)) Verify(group);
+        return WithReserve(() => PrepareOnce(group, meta, machine));
+    }
+
+    T WithReserve<T>(Func<T> open) => Reserve is { } reserve ? reserve.Use(open) : open();
+
+    Stream OpenWholeOnce(GroupId group, SnapshotMeta meta)
     {
         using var unchanged = ReplacementLock(group).EnterScope();
         if (meta.FilesBytes == 0 && Newest(group) is { FilesBytes: > 0 } now && now.Index == meta.Index)
@@ -207,9 +221,8 @@ public sealed partial class SnapshotStore : ISnapshotStore
         }
     }
 
-    public Action Prepare(GroupId group, SnapshotMeta meta, IStateMachine machine)
+    Action PrepareOnce(GroupId group, SnapshotMeta meta, IStateMachine machine)
     {
-        if (IsDoubted(group)) Verify(group);
         using var content = Open(group, meta);
         if (meta.FilesBytes == 0) return machine.Prepare(content);
         var path = PathOf(group, meta.Index, meta.Term);

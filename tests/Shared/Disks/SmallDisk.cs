@@ -72,3 +72,9 @@ public sealed class SmallDiskFactAttribute : FactAttribute
 {
     public SmallDiskFactAttribute() => Skip = SmallDisk.WhyNot;
 }
+
+/// <summary>Marks a theory that needs a <see cref="SmallDisk"/>. If none is available, it is skipped with the reason.</summary>
+public sealed class SmallDiskTheoryAttribute : TheoryAttribute
+{
+    public SmallDiskTheoryAttribute() => Skip = SmallDisk.WhyNot;
+}

@@ -32,7 +32,7 @@ public sealed class SplitOff
     /// <summary>Gets the same state in a form that shares the parent's files on this node, or null if it has none to share.</summary>
     internal IStateInFiles? Linked { get; init; }
 
-    /// <summary>Gets the group that was split, or the upper one of a merge, if <see cref="From"/> has named it.</summary>
+    /// <summary>Gets the group that was split, or the lower one of a merge, if <see cref="From"/> has named it.</summary>
     internal GroupId? Parent { get; private init; }
 
     /// <summary>Returns the same state with its <see cref="Parent"/>, which a state machine does not know.</summary>
