@@ -10,6 +10,8 @@ WORKDIR /app
 COPY --from=build /src/out .
 USER $APP_UID
 ENV ActorCluster__DataDirectory=/home/app/data
+# A new volume takes its owner from this directory, which belongs to the image's user.
+VOLUME /home/app
 EXPOSE 4050 4050/udp 8080
 # The exec form lets SIGTERM reach the node, which transfers leadership before it stops.
 ENTRYPOINT ["dotnet", "Shop.dll"]

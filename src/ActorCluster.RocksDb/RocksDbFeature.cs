@@ -15,6 +15,8 @@ sealed class RocksDbFeature : NodeFeature, IRowEngine
 
     public string? Check() => RocksDbLibrary.Check();
 
+    public string? CheckLinks(string file) => HardLink.Probe(file);
+
     public IRowStoreFactory Open(string directory, long cacheBytes, Action<GroupId, FilesDamagedException> damaged) =>
         new Files(new DiskRows(directory, cacheBytes, damaged));
 

@@ -16,6 +16,9 @@ namespace ActorCluster;
 sealed partial class NodeRowStores : IDisposable
 {
     const string DirectoryName = "rows";
+
+    /// <summary>The file to try a hard link on. Every data directory has it.</summary>
+    const string LinkedName = "identity";
     const long MiB = 1024 * 1024;
 
     readonly IRowStoreFactory? _disk;
@@ -29,7 +32,7 @@ sealed partial class NodeRowStores : IDisposable
     /// <param name="memory">The node's memory budget.</param>
     /// <param name="member">The owner of the node's snapshots, whose files are read here.</param>
     /// <param name="fail">Called when the node must stop.</param>
-    /// <exception cref="InvalidOperationException">A snapshot has row files, and their engine is not available.</exception>
+    /// <exception cref="InvalidOperationException">The engine of existing row files is not available, or the disk cannot hold any.</exception>
     public NodeRowStores(ActorClusterOptions options, ClusterNodeSetup setup, MemoryBudget memory, MembershipHost member, Action<Exception> fail)
     {
         var cacheBytes = options.CacheMegabytes == 0 ? memory.Cache : options.CacheMegabytes * MiB;
@@ -52,6 +55,14 @@ sealed partial class NodeRowStores : IDisposable
                 + $"and rejects writes at {memory.State.Limit / MiB} MiB, whatever the size of its disk. "
                 + "Deploy the library and restart the node, or set TablesOn, KeysOn and GrainsOn to memory";
             return;
+        }
+
+        // The first snapshot with row files would fail, and so would every start after it.
+        if (wantsDisk && engine.CheckLinks(Path.Combine(options.DataDirectory, LinkedName)) is { } error)
+        {
+            throw StartErrors.Mark(new InvalidOperationException(
+                $"The file system of {options.DataDirectory} does not allow hard links ({error}), which data on disk needs. "
+                + "Put DataDirectory on a local file system such as ext4, XFS or NTFS, or set TablesOn, KeysOn and GrainsOn to memory."));
         }
 
         var snapshots = member.Snapshots;

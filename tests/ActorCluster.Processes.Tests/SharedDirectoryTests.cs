@@ -27,6 +27,33 @@ public sealed class SharedDirectoryTests(SharedClusters clusters)
         Assert.Contains("flock", node.Log(), StringComparison.Ordinal);
     }
 
+    /// <summary>RocksDB copies its files if hard links are not supported, but fails if they are not permitted.</summary>
+    [PreloadedFact]
+    public async Task A_node_starts_without_hard_links_only_if_its_snapshots_can_do_without_them()
+    {
+        const int NotPermitted = 1, NotSupported = 95;
+        using var calls = new PreloadedFsync();
+        using var cluster = await ProcessCluster.StartAsync(partitions: 1, snapshotEntries: 10, nodes: 1, start: nodes =>
+        {
+            nodes[0].Move(nodes[0].Settings with { Within = calls.WithoutLinks(NotSupported), More = ["--keys-on", "disk"] });
+            return Task.CompletedTask;
+        });
+        var (node, value) = (cluster.Nodes[0], new string('x', 64 * 1024));
+        for (var i = 0; i < 40; i++) await cluster.WriteAsync(node, $"k{i}", value);
+        await UntilAsync(() => Directory.GetDirectories(Path.Combine(node.Settings.DataDirectory, "snapshots")).Length > 0);
+        await cluster.StopAsync(node);
+
+        node.Move(node.Settings with { Within = calls.WithoutLinks(NotPermitted) });
+        node.Start();
+        Assert.NotEqual(0, await node.EndAsync());
+        Assert.Contains("does not allow hard links", node.Log(), StringComparison.Ordinal);
+
+        // The message gives this remedy.
+        node.Move(node.Settings with { More = ["--tables-on", "memory", "--keys-on", "memory", "--grains-on", "memory"] });
+        await cluster.RestartAsync(node);
+        for (var i = 0; i < 40; i++) await cluster.ReadsAsync($"k{i}", value);
+    }
+
     /// <summary>Simulates a cloned machine. A file lock cannot detect this, so the cluster must.</summary>
     [Fact]
     public async Task One_of_two_nodes_on_copies_of_a_directory_stops_with_the_reason()

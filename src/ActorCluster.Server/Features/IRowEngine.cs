@@ -10,6 +10,9 @@ interface IRowEngine
     /// <summary>Returns why the engine cannot run in this process, or null if it can.</summary>
     string? Check();
 
+    /// <summary>Returns why the engine cannot share files on the file system of an existing file, or null if it can.</summary>
+    string? CheckLinks(string file) => null;
+
     /// <summary>Opens the row files of one node.</summary>
     /// <param name="directory">A directory for the engine alone, on the same disk as the snapshots.</param>
     /// <param name="cacheBytes">The size of the read cache.</param>

@@ -59,6 +59,9 @@ sealed class PreloadedFsync : FailingDisk
     /// <summary>A command prefix that makes all of the command's file locks fail.</summary>
     public IReadOnlyList<string> WithoutLocks => ["env", $"LD_PRELOAD={Library}", "FAIL_FLOCK=1"];
 
+    /// <summary>Returns a command prefix that makes all of the command's hard links fail with an errno.</summary>
+    public IReadOnlyList<string> WithoutLinks(int error) => ["env", $"LD_PRELOAD={Library}", $"FAIL_LINK={error}"];
+
     string Library => Path.Combine(_directory.FullName, "failing-calls.so");
 
     string Mark => Path.Combine(_directory.FullName, "fail");
