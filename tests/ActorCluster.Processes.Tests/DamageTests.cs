@@ -1,11 +1,86 @@
 using System.Text.Json;
 using ActorCluster.Processes.Tests.Fixture;
+using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>Tests data loss on disk: other nodes repair it, or an operator recovers manually when a majority is permanently lost.</summary>
-public sealed class DamageTests
+public sealed class DamageTests(ITestOutputHelper log)
 {
+    /// <summary>Enough keys of <see cref="ValueOf"/> for a snapshot with row files.</summary>
+    const int Keys = 48;
+
+    /// <summary>A rotten table ends the node when it is read, and the next start repairs it.</summary>
+    const int MostStarts = 3;
+
+    /// <summary>
+    /// Each seed damages one kind of file in one way, and <see cref="FileDamage"/> says which. The damaged node is the preferred leader, so it serves
+    /// every read once it is trusted. <c>FIRST_SEED</c> replays a seed.
+    /// </summary>
+    [Fact]
+    public async Task A_node_with_a_damaged_file_of_any_kind_repairs_itself_or_does_not_start()
+    {
+        using var cluster = await ProcessCluster.StartAsync(
+            partitions: 1, snapshotEntries: 20, more: _ => ["--keys-on", "disk", "--leader-balance-after", "200ms"]);
+        var uid = (await cluster.Nodes[0].Http.PartitionsAsync())![0].Replicas[0];
+        var preferred = (await cluster.MembershipAsync()).Members.Single(member => member.Uid == uid).Name;
+        var (victim, other) = (cluster.Nodes.Single(node => node.Name == preferred), cluster.Nodes.First(node => node.Name != preferred));
+        var (directory, version) = (victim.Settings.DataDirectory, 0);
+        await WriteAllAsync();
+        await WriteAllAsync();
+        await cluster.StopAsync(victim);
+        var older = FileDamage.ReadKinds(directory);
+        await cluster.RestartAsync(victim);
+        foreach (var seed in Enumerable.Range(Sweep.Setting("FIRST_SEED", 0), Sweep.Seeds(usual: 2, large: 200)))
+        {
+            await WriteAllAsync();
+            await cluster.StopAsync(victim);
+            var damage = FileDamage.Inflict(directory, older, seed);
+            log.WriteLine($"seed {seed}: {damage}");
+            await cluster.EventuallyAsync(async () => await other.Http.ProbeAsync("/health/cluster") is null ? "the cluster is healthy" : null);
+
+            var starts = 0;
+            while (starts < MostStarts && !await ServesAsync()) starts++;
+            log.WriteLine($"  it ended {starts} times");
+            if (starts == MostStarts)
+            {
+                Assert.True(damage.MayPreventStart, $"seed {seed}: {damage} was not repaired\n{victim.Log()}");
+                damage.Undo();
+                Assert.True(await ServesAsync(), $"seed {seed}: the refused starts have changed the directory\n{victim.Log()}");
+            }
+
+            await cluster.EventuallyAsync(() => other.Http.ProbeAsync("/health/cluster"));
+        }
+
+        async Task WriteAllAsync()
+        {
+            version++;
+            for (var key = 0; key < Keys; key++) await cluster.WriteAsync(other, $"k{key}", ValueOf(key, version));
+            await cluster.EventuallyAsync(async () => await LeadsAsync(victim) ? null : $"{victim.Name} does not lead");
+        }
+
+        // Starts the node as a supervisor would. Returns whether it has served all keys as the leader, or false if it has ended.
+        async Task<bool> ServesAsync()
+        {
+            cluster.Start(victim);
+            cluster.MayEnd(victim);
+            await cluster.EventuallyAsync(async () =>
+            {
+                if (!victim.IsRunning) return null;
+                if (!await LeadsAsync(victim)) return $"{victim.Name} does not lead";
+                for (var key = 0; key < Keys; key++)
+                {
+                    var response = await victim.Http.GetAsync($"k{key}");
+                    if (!response.IsOk && !response.IsNotFound) return $"GET k{key}: {response}";
+                    Assert.True(response.IsOk && response.Value == ValueOf(key, version), $"k{key} is wrong\n{victim.Log()}");
+                }
+
+                return null;
+            });
+            return victim.IsRunning;
+        }
+    }
+
     [Fact]
     public async Task A15_A_node_whose_log_was_damaged_starts_is_repaired_by_the_others_and_serves()
     {
@@ -71,6 +146,10 @@ public sealed class DamageTests
         Assert.All(report.RootElement.GetProperty("groups").EnumerateArray(), g =>
             Assert.Contains("by a test: two disks burnt", g.GetProperty("forcedRecovery").GetString(), StringComparison.Ordinal));
     }
+
+    static async Task<bool> LeadsAsync(NodeProcess node) => (await node.Http.GroupsAsync())?.Any(group => group.IsPartition && group.Leads) == true;
+
+    static string ValueOf(int key, int version) => new Random((version * Keys) + key).GetHexString(32 * 1024);
 
     /// <summary>Corrupts the first occurrence of a text in a file.</summary>
     static void FlipABit(string path, string text)
