@@ -24,6 +24,8 @@ static class BackupReader
         PartitionSnapshot piece;
         do
         {
+            // Reading never awaits, so a few large files would keep every thread of a small pool from the process's calls for seconds.
+            await Task.Yield();
             ct.ThrowIfCancellationRequested();
             piece = Read(file, part);
             yield return piece;
