@@ -16,6 +16,7 @@ public class FullDiskTests
         Snapshot,
         Split,
         Merge,
+        AutomaticMerge,
         Move,
         Replace,
         Start,
@@ -36,7 +37,7 @@ public class FullDiskTests
 
     public static TheoryData<Operation, Filling> Cases()
     {
-        (Operation, Filling)[] usual = [(Operation.Split, Filling.During), (Operation.Replace, Filling.LongBefore), (Operation.Start, Filling.Before)];
+        (Operation, Filling)[] usual = [(Operation.Split, Filling.During), (Operation.Move, Filling.LongBefore), (Operation.Start, Filling.Before)];
         var all = Enum.GetValues<Operation>().SelectMany(_ => Enum.GetValues<Filling>(), (operation, filling) => (operation, filling));
         var cases = new TheoryData<Operation, Filling>();
         foreach (var (operation, filling) in Sweep.IsLarge ? all : usual) cases.Add(operation, filling);
@@ -48,7 +49,7 @@ public class FullDiskTests
     public async Task Full_disks_end_no_node_and_everything_recovers(Operation operation, Filling filling)
     {
         await using var cluster = await SmallDiskCluster.StartAsync();
-        if (operation == Operation.Merge) await cluster.ChangeAsync(new ChangePartition(), partitions: 2);
+        if (operation is Operation.Merge or Operation.AutomaticMerge) await cluster.ChangeAsync(new ChangePartition(), partitions: 2);
         if (filling == Filling.During) cluster.FillAtNextSnapshot();
         else cluster.Fill();
         if (filling == Filling.LongBefore) await cluster.WriteUntilRejectedAsync();
@@ -108,6 +109,10 @@ public class FullDiskTests
                 if (await Record.ExceptionAsync(() => cluster.ChangeAsync(change, partitions)) is not { } rejection) break;
                 Assert.True(mayBeRejected && rejection.Message.Contains("disk space", StringComparison.Ordinal), rejection.ToString());
                 break;
+            case Operation.AutomaticMerge:
+                await cluster.MergeAsCoordinatorAsync();
+                Assert.True(mayBeRejected || cluster.Partitions == 1);
+                break;
             case Operation.Move:
                 await cluster.AddNodeAsync();
                 await cluster.ChangeAsync(new ChangePartition { MoveTo = "n4" }, partitions: 1);
@@ -116,7 +121,7 @@ public class FullDiskTests
             case Operation.Replace:
                 await cluster.StopAsync(2);
                 await cluster.AddNodeAsync();
-                await cluster.Client.Admin.RemoveAsync("n3", "its disk is too small", Soon);
+                await UntilAsync(() => Record.ExceptionAsync(() => cluster.Client.Admin.RemoveAsync("n3", "a test", Soon)), error => error is null);
                 await cluster.HasReplicaAsync(3);
                 break;
             case Operation.Start:

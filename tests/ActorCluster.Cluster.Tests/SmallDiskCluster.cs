@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Hosting;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Grains;
@@ -109,8 +110,20 @@ sealed class SmallDiskCluster : IAsyncDisposable
     public async Task ChangeAsync(ChangePartition change, int partitions)
     {
         await Client.Admin.ChangePartitionAsync(change, Soon);
-        await UntilAllAsync(node => node.Membership.Current.Partitions!.Partitions is var all && all.Count == partitions
-            && all.All(partition => partition is { CarriedBy: 0, Holders.Count: 0, TakesNext: false }));
+        await UntilAllAsync(node => node.Membership.Current.Partitions is { } map && map.Partitions.Count == partitions && IsSettled(map));
+    }
+
+    /// <summary>Plans a merge without the checks of a request, as for idle partitions, and waits until it has ended either way.</summary>
+    public async Task MergeAsCoordinatorAsync()
+    {
+        var map = First.Membership.Current.Partitions!;
+        var command = new PartitionMapCommand { Merge = new PlanMerge { Generation = map.Partitions[0].Generation } };
+        var result = await UntilAsync(
+            () => Task.WhenAll(_cluster.Nodes.Select(node => node.Membership.ProposeAsync(PartitionMapPart.PartName, command, Soon))),
+            results => results.Any(one => one.Value is PartitionMapReply));
+        var planned = result.Select(one => one.Value).OfType<PartitionMapReply>().First();
+        Assert.Null(planned.Failure);
+        await UntilAllAsync(node => node.Membership.Current.Partitions is { } now && now.Version > planned.Version && IsSettled(now));
     }
 
     public async Task AddNodeAsync()
@@ -149,6 +162,8 @@ sealed class SmallDiskCluster : IAsyncDisposable
         foreach (var disk in _disks) disk.Dispose();
         if (failures.Count > 0) throw new AggregateException("A node has ended.", failures);
     }
+
+    static bool IsSettled(PartitionMap map) => map.Partitions.All(partition => partition is { CarriedBy: 0, Holders.Count: 0, TakesNext: false });
 
     static HealthReport HealthOf(ClusterNode node) => new NodeHealth(node.Name, new NodeOperations(node)).Report();
 

@@ -19,6 +19,17 @@ public partial class DeploymentFilesTests
         Assert.Empty(variables.Except(known));
     }
 
+    [Theory]
+    [InlineData("deploy")]
+    [InlineData("examples/Shop")]
+    [InlineData("src/ActorCluster.Templates/content")]
+    public void An_image_keeps_its_data_directory_on_a_volume(string folder)
+    {
+        var lines = File.ReadAllLines(Path.Combine(SourceTree.Root, folder, "Dockerfile"));
+        var volume = Assert.Single(lines, line => line.StartsWith("VOLUME ", StringComparison.Ordinal))["VOLUME ".Length..];
+        Assert.Contains(lines, line => line.Contains($"ActorCluster__DataDirectory={volume}", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void The_Grafana_dashboard_uses_only_metrics_that_exist()
     {

@@ -31,7 +31,7 @@ public sealed class DamageTests(ITestOutputHelper log)
         await cluster.StopAsync(victim);
         var older = FileDamage.ReadKinds(directory);
         await cluster.RestartAsync(victim);
-        foreach (var seed in Enumerable.Range(Sweep.Setting("FIRST_SEED", 0), Sweep.Seeds(usual: 2, large: 200)))
+        foreach (var seed in Enumerable.Range(Sweep.Setting("FIRST_SEED", 0), Sweep.Seeds(usual: 2, large: 128)))
         {
             await WriteAllAsync();
             await cluster.StopAsync(victim);

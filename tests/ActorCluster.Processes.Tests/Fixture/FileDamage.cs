@@ -14,7 +14,7 @@ sealed partial class FileDamage(string path, string kind, byte[] sound, string d
     public static Dictionary<string, byte[]> ReadKinds(string directory) =>
         FilesByKind(directory).ToDictionary(files => files.Key, files => File.ReadAllBytes(files.Last()));
 
-    /// <summary>Flips a bit of a file, truncates it, deletes it or replaces it with an older one. Consecutive seeds reach every combination.</summary>
+    /// <summary>Flips a bit of a file, truncates it, deletes it or puts back an older one. Consecutive seeds reach every combination.</summary>
     public static FileDamage Inflict(string directory, Dictionary<string, byte[]> older, int seed)
     {
         var (kinds, random) = (FilesByKind(directory), new Random(seed));
@@ -44,12 +44,16 @@ sealed partial class FileDamage(string path, string kind, byte[] sound, string d
     /// <summary>Groups the files whose paths differ only in their numbers, so that a new kind of file is covered too. Row files come first.</summary>
     static List<IGrouping<string, string>> FilesByKind(string directory) =>
     [
-        .. Directory.GetFiles(directory, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+        .. Directory.GetFiles(directory, "*", SearchOption.AllDirectories).Where(path => !IsQuarantined(path)).Order(StringComparer.Ordinal)
             .GroupBy(path => Numbers().Replace(Path.GetRelativePath(directory, path), "N"))
             .Where(files => !files.Key.StartsWith("rows", StringComparison.Ordinal)) // A start deletes these without reading them.
             .OrderByDescending(files => files.Key.Count(character => character == Path.DirectorySeparatorChar))
             .ThenBy(files => files.Key, StringComparer.Ordinal),
     ];
+
+    /// <summary>Returns whether a file is only kept as evidence of earlier damage.</summary>
+    static bool IsQuarantined(string path) => path.EndsWith(".damaged", StringComparison.Ordinal)
+        || (path.IndexOf(".files", StringComparison.Ordinal) is > 0 and var end && !File.Exists(path[..end]));
 
     [GeneratedRegex("[0-9][0-9a-f]*")]
     private static partial Regex Numbers();
