@@ -5,6 +5,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Testing.Disks;
 using ActorCluster.Web.Admin;
@@ -67,7 +68,7 @@ sealed class SmallDiskCluster : IAsyncDisposable
         foreach (var disk in _disks) disk.Free();
     }
 
-    /// <summary>Writes every key, and repeats each write that is rejected.</summary>
+    /// <summary>Writes every key, and retries each write that is rejected.</summary>
     public async Task WriteAllAsync()
     {
         for (var key = 0; key < Keys; key++) await UntilAsync(async () => await PutAsync(key) is null);

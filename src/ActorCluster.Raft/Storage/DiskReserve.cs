@@ -47,8 +47,8 @@ sealed class DiskReserve(IFileSystem files, string directory, TimeProvider time)
         _timer = time.CreateTimer(_ => RefillOnTimer(fail), null, RefillEvery, RefillEvery);
     }
 
-    /// <summary>Runs a write, and repeats it with more and more of the reserve's space for as long as the disk is full.</summary>
-    /// <param name="write">The write, which must be safe to repeat.</param>
+    /// <summary>Runs a write, and retries it with more and more of the reserve's space for as long as the disk is full.</summary>
+    /// <param name="write">The write, which must be safe to retry.</param>
     /// <param name="keptBytes">The part of the reserve that this write must leave to others.</param>
     /// <exception cref="DiskFullException">The reserve did not suffice.</exception>
     public T Use<T>(Func<T> write, long keptBytes = 0)

@@ -5,7 +5,7 @@ namespace ActorCluster.Cluster.Tests.Backups;
 
 public sealed class BackupReaderTests
 {
-    /// <summary>A backup ends by reading several files at once. If each kept its thread, the calls of the same process would have none.</summary>
+    /// <summary>A backup ends by reading several files concurrently. If each kept its thread, the process's calls would have none.</summary>
     [Fact]
     public async Task Other_work_gets_the_thread_between_two_pieces_of_a_file()
     {
