@@ -7,8 +7,8 @@ namespace ActorCluster.Processes.Tests;
 /// <summary>Tests data loss on disk: other nodes repair it, or an operator recovers manually when a majority is permanently lost.</summary>
 public sealed class DamageTests(ITestOutputHelper log)
 {
-    /// <summary>Enough keys of <see cref="ValueOf"/> for a snapshot with row files.</summary>
-    const int Keys = 48;
+    /// <summary>Enough keys of <see cref="ValueOf"/> that even a snapshot of two thirds of them has row files.</summary>
+    const int Keys = 60;
 
     /// <summary>A rotten table ends the node when it is read, and the next start repairs it.</summary>
     const int MostStarts = 3;
@@ -26,40 +26,43 @@ public sealed class DamageTests(ITestOutputHelper log)
         var preferred = (await cluster.MembershipAsync()).Members.Single(member => member.Uid == uid).Name;
         var (victim, other) = (cluster.Nodes.Single(node => node.Name == preferred), cluster.Nodes.First(node => node.Name != preferred));
         var (directory, version) = (victim.Settings.DataDirectory, 0);
-        await WriteAllAsync();
-        await WriteAllAsync();
-        await cluster.StopAsync(victim);
+        await WriteAllAndStopAsync();
         var older = FileDamage.ReadKinds(directory);
         await cluster.RestartAsync(victim);
         foreach (var seed in Enumerable.Range(Sweep.Setting("FIRST_SEED", 0), Sweep.Seeds(usual: 2, large: 128)))
         {
-            await WriteAllAsync();
-            await cluster.StopAsync(victim);
+            await WriteAllAndStopAsync();
             var damage = FileDamage.Inflict(directory, older, seed);
             log.WriteLine($"seed {seed}: {damage}");
             await cluster.EventuallyAsync(async () => await other.Http.ProbeAsync("/health/cluster") is null ? "the cluster is healthy" : null);
 
-            var starts = 0;
-            while (starts < MostStarts && !await ServesAsync()) starts++;
-            log.WriteLine($"  it ended {starts} times");
-            if (starts == MostStarts)
-            {
-                Assert.True(damage.MayPreventStart, $"seed {seed}: {damage} was not repaired\n{victim.Log()}");
-                damage.Undo();
-                Assert.True(await ServesAsync(), $"seed {seed}: the refused starts have changed the directory\n{victim.Log()}");
-            }
-
-            await cluster.EventuallyAsync(() => other.Http.ProbeAsync("/health/cluster"));
+            if (await SuperviseAsync()) continue;
+            Assert.True(damage.MayPreventStart, $"seed {seed}: {damage} was not repaired\n{victim.Log()}");
+            damage.Undo();
+            Assert.True(await SuperviseAsync(), $"seed {seed}: the refused starts have changed the directory\n{victim.Log()}");
         }
 
-        async Task WriteAllAsync()
+        // A rotten block that no request reads ends the node only when a later snapshot or compaction does.
+        async Task WriteAllAndStopAsync()
         {
             version++;
             for (var key = 0; key < Keys; key++) await cluster.WriteAsync(other, $"k{key}", ValueOf(key, version));
-            await cluster.EventuallyAsync(async () => await LeadsAsync(victim) ? null : $"{victim.Name} does not lead");
+            Assert.True(await SuperviseAsync(), victim.Log());
+            if (victim.IsRunning) await cluster.StopAsync(victim);
         }
 
-        // Starts the node as a supervisor would. Returns whether it has served all keys as the leader, or false if it has ended.
+        async Task<bool> SuperviseAsync()
+        {
+            for (var start = 0; start < MostStarts; start++)
+            {
+                if (await ServesAsync()) return true;
+                log.WriteLine("  it ended");
+            }
+
+            return false;
+        }
+
+        // Starts the node if it is down. Returns whether it has served all keys as the leader of a healthy cluster, or false if it has ended.
         async Task<bool> ServesAsync()
         {
             cluster.Start(victim);
@@ -75,7 +78,7 @@ public sealed class DamageTests(ITestOutputHelper log)
                     Assert.True(response.IsOk && response.Value == ValueOf(key, version), $"k{key} is wrong\n{victim.Log()}");
                 }
 
-                return null;
+                return await other.Http.ProbeAsync("/health/cluster");
             });
             return victim.IsRunning;
         }
