@@ -100,6 +100,21 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
         Assert.Equal(["n2: its disk is full.", "n1: a sync takes 117 ms."], shown);
     }
 
+    [BrowserFact]
+    public async Task A_removed_node_is_shown_while_its_replicas_are_missing()
+    {
+        using var cluster = await ProcessCluster.StartAsync(2, more: _ => ["--grace-period", "1s"]);
+        await using var window = await browser.OpenAsync(AddressOf(cluster.Nodes[0]));
+
+        cluster.Kill(cluster.Nodes[2]);
+
+        await window.ShowsAsync("#problems", "2 of 2 partitions have lost a replica on n3");
+        await window.ShowsAsync("#members", "Removed");
+        await window.ShowsAsync("#sum-members", "2 of 3");
+        Assert.Equal(1, await window.Page.Locator("#problems > *", new() { HasText = "lost a replica" }).CountAsync());
+        window.HasNoComplaints();
+    }
+
     /// <summary>With <c>SCREENSHOTS=FOLDER</c>, saves a screenshot of each view there.</summary>
     [BrowserFact]
     public async Task Groups_grains_and_tables_are_shown_on_a_phone_in_dark_mode()
