@@ -155,6 +155,7 @@ public static class Capabilities
 
     /// <summary>The level from which the ID of a new cluster ends with the time at which it formed.</summary>
     internal const uint DatedClusters = 11;
+
     /// <summary>The level from which a partition remembers the lost members that it has dropped without a replacement.</summary>
     internal const uint LostReplicas = 11;
 
