@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Keyspace;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Grains;
@@ -121,8 +122,8 @@ sealed class SmallDiskCluster : IAsyncDisposable
         var command = new PartitionMapCommand { Merge = new PlanMerge { Generation = map.Partitions[0].Generation } };
         var result = await UntilAsync(
             () => Task.WhenAll(_cluster.Nodes.Select(node => node.Membership.ProposeAsync(PartitionMapPart.PartName, command, Soon))),
-            results => results.Any(one => one.Value is PartitionMapReply));
-        var planned = result.Select(one => one.Value).OfType<PartitionMapReply>().First();
+            results => results.Any(one => one.Value is CoordinatorResult));
+        var planned = Assert.IsType<PartitionMapReply>(result.Select(one => one.Value).OfType<CoordinatorResult>().First().Reply);
         Assert.Null(planned.Failure);
         await UntilAllAsync(node => node.Membership.Current.Partitions is { } now && now.Version > planned.Version && IsSettled(now));
     }
