@@ -91,7 +91,8 @@ public sealed class MemoryShortageTests : WorkflowTest
         Shortages = 1;
         var failure = await Assert.ThrowsAnyAsync<RequestFailedException>(() => Run.QueryAsync(new Total()));
 
-        Assert.Equal(ErrorCode.GrainFailed, failure.Error);
+        Assert.Equal(ErrorCode.Overloaded, failure.Error);
+        Assert.Equal(0, await Run.QueryAsync(new Total()));
     }
 
     [Fact]
