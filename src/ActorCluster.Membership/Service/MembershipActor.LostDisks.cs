@@ -47,7 +47,7 @@ sealed partial class MembershipActor
     void StopIfSecondCluster(GossipMessage gossip)
     {
         if (_olderCluster is not null) return;
-        _olderCluster = LostDisks.FindOlderCluster(gossip, _self, _table.ClusterId, isFounder: _forming.Formed is not null);
+        _olderCluster = LostDisks.FindOlderCluster(gossip, _self, _table.ClusterId, _table.Snapshot, isFounder: _forming.Formed is not null);
         if (_olderCluster is not { } older) return;
         var message = _store.MarkSecondCluster(
             $"{Printable.Of(older.Name)} at {Printable.Of(older.Address)} formed cluster {_table.ClusterId} with an empty data directory, but "

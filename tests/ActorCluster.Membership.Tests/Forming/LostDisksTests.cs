@@ -26,8 +26,21 @@ public class LostDisksTests
         bool Stops(string own, string other, string name, string address, bool isFounder)
         {
             var older = new OlderCluster { ClusterId = other, Name = name, Address = address };
-            return LostDisks.FindOlderCluster(new() { ClusterId = other, OlderCluster = older }, self, own, isFounder) is not null;
+            var gossip = new Protocol.Membership.Gossip { ClusterId = other, Sender = Node(9), OlderCluster = older };
+            return LostDisks.FindOlderCluster(gossip, self, own, Table(1, Coordinator(1, 2).View).Snapshot, isFounder) is not null;
         }
+    }
+
+    [Theory]
+    [InlineData(2, 2, true)]
+    [InlineData(9, 2, false)]
+    [InlineData(2, 9, false)]
+    public void OnlyAMember_CanPassOnAReport_AboutAMember(ulong sender, ulong subject, bool stops)
+    {
+        var older = new OlderCluster { ClusterId = Old, Name = Node(subject).Name, Address = Node(subject).Address };
+        var gossip = new Protocol.Membership.Gossip { ClusterId = Young, Sender = Node(sender), OlderCluster = older };
+        var table = Table(1, Coordinator(1, 2).View).Snapshot;
+        Assert.Equal(stops, LostDisks.FindOlderCluster(gossip, Node(1), Young, table, isFounder: false) is not null);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
 namespace ActorCluster.Membership;
@@ -30,13 +31,15 @@ static class LostDisks
     /// <param name="gossip">A message from any cluster.</param>
     /// <param name="self">This node.</param>
     /// <param name="clusterId">The ID of this node's cluster.</param>
+    /// <param name="table">Its members. Only one of them can pass a report on, and only about one of them.</param>
     /// <param name="isFounder">
     /// Whether this node has formed its cluster. One that has only joined it is a reused machine, which must not stop that cluster.
     /// </param>
-    public static OlderCluster? FindOlderCluster(Gossip gossip, NodeInfo self, string clusterId, bool isFounder)
+    public static OlderCluster? FindOlderCluster(Gossip gossip, NodeInfo self, string clusterId, MembershipSnapshot table, bool isFounder)
     {
         if (gossip.OlderCluster is not { } older || !ClusterIds.IsOlder(older.ClusterId, than: clusterId)) return null;
-        var isPassedOn = gossip.ClusterId == clusterId;
+        var isPassedOn = gossip.ClusterId == clusterId && table.Find(new NodeUid(gossip.Sender.Uid)) is not null
+            && table.Members.Values.Any(member => member.Name == older.Name && member.Address == older.Address);
         return isPassedOn || (isFounder && older.Name == self.Name && older.Address == self.Address) ? older : null;
     }
 }
