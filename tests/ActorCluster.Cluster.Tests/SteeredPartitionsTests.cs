@@ -22,7 +22,7 @@ public class SteeredPartitionsTests
         var moved = await UntilAsync(() => OnlyPartitionAsync(client), p => p.Partition.Holders.Count == 0 && p.ReplicaNames.Contains(spare));
         Assert.Equal(before.Skip(1).Append(spare).Order(), moved.ReplicaNames.Order());
 
-        await client.Admin.ChangePartitionAsync(new ChangePartition { LeadOn = spare }, Soon);
+        await LeadAsync(client, partition: 0, spare);
         // Every node, including the one that no longer has a replica, reports the new leader and the partition's load.
         foreach (var node in cluster.Nodes)
         {
@@ -44,11 +44,26 @@ public class SteeredPartitionsTests
         await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
         var leader = cluster.Nodes[2];
 
-        var decided = await Task.WhenAll(Enumerable.Range(0, 6).Select(
-            partition => client.Admin.ChangePartitionAsync(new ChangePartition { Partition = (uint)partition, LeadOn = leader.Name }, Soon)));
+        var decided = await Task.WhenAll(Enumerable.Range(0, 6).Select(partition => LeadAsync(client, (uint)partition, leader.Name)));
 
         await InProcessCluster.KnowsAsync(leader, members => members.Partitions!.Version >= decided.Max(d => d.MapVersion));
         Assert.All(PartitionMapView.Of(leader.Membership.Current.Partitions!).Partitions, p => Assert.Equal(leader.Uid, p.PreferredLeader));
+    }
+
+    /// <summary>On a slow machine, the command can end before its transfer does. Any other failure fails the test.</summary>
+    static async Task<PartitionChanged> LeadAsync(ActorClusterClient client, uint partition, string node)
+    {
+        while (true)
+        {
+            try
+            {
+                return await client.Admin.ChangePartitionAsync(new ChangePartition { Partition = partition, LeadOn = node }, Soon);
+            }
+            catch (OutcomeUnknownException e) when (e.Message.Contains("does not lead partition", StringComparison.Ordinal))
+            {
+                await UntilAsync(async () => (await client.Admin.PartitionsAsync(Soon)).Partitions_[(int)partition].LeaderName == node);
+            }
+        }
     }
 
     static async Task<PartitionInfo> OnlyPartitionAsync(ActorClusterClient client) =>

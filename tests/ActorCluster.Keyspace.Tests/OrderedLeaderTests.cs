@@ -32,8 +32,24 @@ public class OrderedLeaderTests
     }
 
     [Fact]
-    public void After_a_failover_the_chosen_leader_waits_like_any_other() =>
-        Assert.Equal([false, false, true], new long[] { 0, 9000, 10_000 }.Select(nowMs => IsDue(nowMs, Ordered)));
+    public void An_order_during_an_election_is_executed_by_its_winner()
+    {
+        _balance.NoteOrders(0, Ordered.Partitions);
 
-    bool IsDue(long nowMs, PartitionMapView map) => _balance.Decide(nowMs, Former, [map.Partitions[1]], _ => true).Count > 0;
+        Assert.True(IsDue(1000, Ordered));
+    }
+
+    [Fact]
+    public void After_a_later_failover_the_chosen_leader_waits_like_any_other()
+    {
+        _balance.NoteOrders(0, Ordered.Partitions);
+
+        Assert.Equal([false, false, true], new long[] { 20_000, 29_000, 30_000 }.Select(nowMs => IsDue(nowMs, Ordered)));
+    }
+
+    bool IsDue(long nowMs, PartitionMapView map)
+    {
+        _balance.NoteOrders(nowMs, map.Partitions);
+        return _balance.Decide(nowMs, Former, [map.Partitions[1]], _ => true).Count > 0;
+    }
 }

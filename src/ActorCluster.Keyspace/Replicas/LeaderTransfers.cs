@@ -22,6 +22,7 @@ sealed class LeaderTransfers(KeyspaceState state, LeaderBalanceOptions options, 
         var impairment = state.Members.Find(state.Self)?.Impairment ?? Impairment.Fit;
         var isImpaired = impairment != Impairment.Fit;
         var led = groups.Select(map.ByGroup).OfType<PartitionView>().ToList();
+        _balance.NoteOrders(now, map.Partitions);
         var due = _balance.Decide(now, state.Self, isImpaired ? [] : led, IsFit).Concat(_evacuation.Decide(now, isImpaired ? led : [], IsFit));
 
         // A slow leader still completes its calls. Any other impairment makes calls fail until the transfer.

@@ -33,6 +33,9 @@ sealed class PartitionChanges(ActorClusterClient client, int mostPartitions, int
         try
         {
             var change = Draw(await client.Admin.PartitionsAsync(patience.Token));
+
+            // That command also waits for its transfer, which the next change is meant to overlap.
+            if (change.HasLeadOn) patience.CancelAfter(TimeSpan.FromMilliseconds(500));
             await client.Admin.ChangePartitionAsync(change, patience.Token);
             Decided[change.ChangeCase] = Decided.GetValueOrDefault(change.ChangeCase) + 1;
         }

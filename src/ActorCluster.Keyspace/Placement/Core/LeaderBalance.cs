@@ -20,7 +20,7 @@ public sealed class LeaderBalance(LeaderBalanceOptions? options = null)
     readonly LeaderBalanceOptions _options = options ?? new LeaderBalanceOptions();
     readonly Dictionary<uint, (NodeUid Preferred, long Since)> _waiting = [];
 
-    /// <summary>The operator's last order for each partition that this node leads, until when it is new, and the time of its next attempt.</summary>
+    /// <summary>The operator's last order for each partition, until when it is new, and the time of its next attempt.</summary>
     Dictionary<uint, (ulong Order, long NewUntil, long NextAttempt)> _orders = [];
 
     /// <summary>Returns the leadership transfers that are due. A transfer that fails is retried after the same delay.</summary>
@@ -31,9 +31,7 @@ public sealed class LeaderBalance(LeaderBalanceOptions? options = null)
     public IReadOnlyList<(PartitionView Partition, NodeUid To)> Decide(
         long nowMs, NodeUid self, IEnumerable<PartitionView> led, Func<NodeUid, bool> isWell)
     {
-        var all = led.ToList();
-        _orders = all.ToDictionary(p => p.Id, p => OrderOf(p, nowMs));
-        var displaced = all.Where(p => p.IsSettled && p.PreferredLeader != self && isWell(p.PreferredLeader)).ToDictionary(p => p.Id);
+        var displaced = led.Where(p => p.IsSettled && p.PreferredLeader != self && isWell(p.PreferredLeader)).ToDictionary(p => p.Id);
         foreach (var over in _waiting.Where(w => displaced.GetValueOrDefault(w.Key)?.PreferredLeader != w.Value.Preferred).Select(w => w.Key)
             .ToArray())
             _waiting.Remove(over);
@@ -42,15 +40,17 @@ public sealed class LeaderBalance(LeaderBalanceOptions? options = null)
         var due = _waiting.Where(w => nowMs - w.Value.Since >= _options.AfterMs)
             .OrderBy(w => w.Value.Since).ThenBy(w => w.Key).Take(_options.MaxTransfers).Select(w => displaced[w.Key]).ToList();
         foreach (var partition in due) _waiting[partition.Id] = (partition.PreferredLeader, nowMs);
-        var ordered = displaced.Values.Where(p => nowMs < _orders[p.Id].NewUntil && nowMs >= _orders[p.Id].NextAttempt).ToList();
+        var ordered = displaced.Values
+            .Where(p => _orders.TryGetValue(p.Id, out var order) && nowMs < order.NewUntil && nowMs >= order.NextAttempt).ToList();
         foreach (var partition in ordered) _orders[partition.Id] = _orders[partition.Id] with { NextAttempt = nowMs + OrderRetryMs };
         return [.. due.Union(ordered).Select(p => (p, p.PreferredLeader))];
     }
 
-    /// <summary>Only an order that arrives while this node leads is new. After a failover, the chosen leader waits like any other.</summary>
-    (ulong Order, long NewUntil, long NextAttempt) OrderOf(PartitionView partition, long nowMs)
-    {
-        if (partition.LeaderOrder == 0 || !_orders.TryGetValue(partition.Id, out var known)) return (partition.LeaderOrder, long.MinValue, 0);
-        return known.Order == partition.LeaderOrder ? known : (partition.LeaderOrder, nowMs + _options.AfterMs, nowMs);
-    }
+    /// <summary>
+    /// Notes the orders of all partitions, because this node may become the leader of one just after its order. A failover does not make an order new
+    /// again, so the chosen leader then waits like any other.
+    /// </summary>
+    internal void NoteOrders(long nowMs, IEnumerable<PartitionView> partitions) => _orders = partitions.Where(p => p.LeaderOrder > 0).ToDictionary(
+        p => p.Id,
+        p => _orders.TryGetValue(p.Id, out var known) && known.Order == p.LeaderOrder ? known : (p.LeaderOrder, nowMs + _options.AfterMs, nowMs));
 }
