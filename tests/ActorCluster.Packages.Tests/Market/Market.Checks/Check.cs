@@ -44,6 +44,10 @@ public abstract class Check
     protected static async Task<RequestFailedException> Fails(ErrorCode error, OutcomeKind outcome, Func<Task> call)
     {
         var failure = await Assert.ThrowsAnyAsync<RequestFailedException>(call);
+
+        // An attempt that takes a second is retried, and the caller then cannot know that nothing has happened.
+        for (var i = 0; i < 5 && outcome == OutcomeKind.NotExecuted && failure.Message.Contains("an earlier attempt", StringComparison.Ordinal); i++)
+            failure = await Assert.ThrowsAnyAsync<RequestFailedException>(call);
         Assert.True((error, outcome) == (failure.Error, failure.Outcome), $"Expected {error} and {outcome}, but got {failure}");
         return failure;
     }
