@@ -135,6 +135,7 @@ public sealed class ActorCtl
             new TopicCommands(this).Root,
             new WorkflowCommands(this).Root,
             new TableCommands(this, output, errors, _json, Command).Root,
+            new SecretCommand(errors).Root,
             tokens.Root,
             tokens.Audit,
             new BackupCommands(this, Command).Root,

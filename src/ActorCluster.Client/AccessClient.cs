@@ -42,8 +42,8 @@ public sealed class AccessClient
             (token.Requests, token.PerMs) = (requests, perMs);
         }
 
-        await CommandAsync(new AccessCommand { Create = new CreateToken { Token = token, LivesMs = Milliseconds(lifetime) } }, ct);
-        return text;
+        var reply = await CommandAsync(new AccessCommand { Create = new CreateToken { Token = token, LivesMs = Milliseconds(lifetime) } }, ct);
+        return Credential.WithAuthority(text, reply.Authority);
     }
 
     /// <summary>Rotates the secret of a token. Its name and permissions do not change.</summary>
@@ -56,13 +56,13 @@ public sealed class AccessClient
     public async Task<string> RotateAsync(string name, TimeSpan keepOld = default, TimeSpan? lifetime = null, CancellationToken ct = default)
     {
         var (text, hash) = NewSecret();
-        await CommandAsync(
+        var reply = await CommandAsync(
             new AccessCommand
             {
                 Rotate = new RotateToken { Name = name, Hash = hash, KeepOldMs = Milliseconds(keepOld), LivesMs = Milliseconds(lifetime) },
             },
             ct);
-        return text;
+        return Credential.WithAuthority(text, reply.Authority);
     }
 
     /// <summary>Revokes a token on all nodes.</summary>
@@ -107,7 +107,7 @@ public sealed class AccessClient
 
     static ulong Milliseconds(TimeSpan? time) => time is { } given && given > TimeSpan.Zero ? (ulong)given.TotalMilliseconds : 0;
 
-    async Task CommandAsync(AccessCommand command, CancellationToken ct) => await AskAsync(new AccessRequest { Command = command }, ct);
+    Task<AccessReply> CommandAsync(AccessCommand command, CancellationToken ct) => AskAsync(new AccessRequest { Command = command }, ct);
 
     /// <summary>
     /// Sends a request to any node. A request that did not reach its node had no effect. If the node does not respond, the outcome is unknown.

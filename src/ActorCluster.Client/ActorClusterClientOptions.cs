@@ -14,7 +14,7 @@ public sealed record ActorClusterClientOptions
     public string ClusterName { get; init; } = "actorcluster";
 
     /// <summary>
-    /// Gets the client's certificate, its key and the cluster's certificate authority, or null to connect without TLS. Renewed files are used for new
+    /// Gets the client's certificate, its key and the cluster's certificate authority, if the cluster has its own. Renewed files are used for new
     /// connections. Set <see cref="TlsFiles.PeerName"/> to the nodes' <c>TlsMemberName</c> if they have one.
     /// </summary>
     public TlsFiles? Tls { get; init; }
@@ -25,7 +25,10 @@ public sealed record ActorClusterClientOptions
     /// </summary>
     public IReadOnlyDictionary<string, string> Via { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Gets the access token for clusters that require one (see docs/guides/security.md), or null for none.</summary>
+    /// <summary>
+    /// Gets the access token, or null for none (see docs/guides/security.md). If the cluster has a secret, its tokens make the client use TLS, and
+    /// verify each node before the token is sent.
+    /// </summary>
     public string? Token { get; init; }
 
     /// <summary>

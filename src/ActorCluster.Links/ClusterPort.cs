@@ -112,6 +112,7 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
     void Configure(KestrelServerOptions kestrel)
     {
         kestrel.AddServerHeader = false;
+        kestrel.AllowAlternateSchemes = true; // A caller that may fall back to plain text says http, also with TLS.
         var limits = kestrel.Limits;
         limits.MaxConcurrentConnections = (long)options.MaxCallers + ConnectionLimit.MaxMembers;
         limits.KeepAliveTimeout = options.SilentCaller;

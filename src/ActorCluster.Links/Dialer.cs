@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Net.Security;
 using Proto.Remote;
+using Proto.Remote.GrpcNet;
 
 namespace ActorCluster.Links;
 
@@ -17,37 +19,35 @@ public static class Dialer
     public static Uri UriOf(string address, LinkOptions options, string path = "")
     {
         var (host, port) = Split(address);
-        var text = $"{(options.Tls is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps)}://{options.PeerName ?? host}:{port}{path}";
+        var scheme = options is { Tls: not null, AllowsPlain: null } ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
+        var text = $"{scheme}://{options.PeerName ?? host}:{port}{path}";
         return Uri.TryCreate(text, UriKind.Absolute, out var uri) ? uri : throw NoAddress(address);
     }
 
     /// <summary>Creates a handler that connects only to the given address. The caller owns it.</summary>
-    /// <exception cref="IOException">The address is invalid.</exception>
-    public static SocketsHttpHandler HandlerFor(string address, LinkOptions options)
+    public static SocketsHttpHandler HandlerFor(string address, LinkOptions options) => new()
     {
-        var (host, port) = Split(options.Via?.Invoke(address) ?? address);
-        var handler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            UseCookies = false,
-            AllowAutoRedirect = false,
-            ActivityHeadersPropagator = null,
-            ConnectTimeout = options.ConnectTimeout,
-            KeepAlivePingDelay = options.PingDelay,
-            KeepAlivePingTimeout = options.PingTimeout,
-            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-            InitialHttp2StreamWindowSize = options.WindowBytes,
-            ConnectCallback = (_, ct) => HostConnector.ConnectAsync(host, port, options.Resolve, Retransmission.LimitPause, NetworkTime, ct),
-        };
-        if (options.Tls is { } tls) handler.SslOptions = tls();
-        return handler;
-    }
+        UseProxy = false,
+        UseCookies = false,
+        AllowAutoRedirect = false,
+        ActivityHeadersPropagator = null,
+        ConnectTimeout = options.ConnectTimeout,
+        KeepAlivePingDelay = options.PingDelay,
+        KeepAlivePingTimeout = options.PingTimeout,
+        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+        InitialHttp2StreamWindowSize = options.WindowBytes,
+        ConnectCallback = (context, ct) => ConnectAsync(address, options, isHttp2: context.InitialRequestMessage.Version.Major == 2, ct),
+    };
 
-    /// <summary>Opens a TCP connection to an address. The caller owns it.</summary>
-    internal static ValueTask<Stream> ConnectAsync(string address, LinkOptions options, CancellationToken ct)
+    /// <summary>Opens a connection to an address, with TLS if the options have it. The caller owns it.</summary>
+    internal static ValueTask<Stream> ConnectAsync(string address, LinkOptions options, bool isHttp2, CancellationToken ct)
     {
         var (host, port) = Split(options.Via?.Invoke(address) ?? address);
-        return HostConnector.ConnectAsync(host, port, options.Resolve, Retransmission.LimitPause, NetworkTime, ct);
+        ValueTask<Stream> OpenAsync() => HostConnector.ConnectAsync(host, port, options.Resolve, Retransmission.LimitPause, NetworkTime, ct);
+        if (options.Tls?.Invoke() is not { } tls) return OpenAsync();
+        tls.TargetHost ??= UriOf(address, options).IdnHost;
+        tls.ApplicationProtocols = [isHttp2 ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11];
+        return TlsDialer.ConnectAsync(OpenAsync, tls, options.AllowsPlain?.Invoke(address) == true, ct);
     }
 
     static (string Host, ushort Port) Split(string address) =>

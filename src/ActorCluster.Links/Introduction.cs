@@ -12,13 +12,12 @@ public static class Introduction
     const string Address = "actorcluster-address";
     const string SystemId = "actorcluster-system";
 
-    /// <summary>Adds this process's identity and token to a request's headers.</summary>
-    public static void Sign(this NodeLinks links, HttpRequestMessage request)
+    /// <summary>Adds this process's identity to the headers of a request to an address.</summary>
+    public static void Sign(this NodeLinks links, HttpRequestMessage request, string address)
     {
         request.Headers.TryAddWithoutValidation(Address, links.Greeting.Address);
         request.Headers.TryAddWithoutValidation(SystemId, links.Greeting.SystemId);
-        if (links.Greeting.Token is { Length: > 0 } token)
-            request.Headers.TryAddWithoutValidation(HeaderNames.Authorization, Credential.HeaderOf(token));
+        if (links.SecretFor(address) is { } secret) request.Headers.TryAddWithoutValidation(HeaderNames.Authorization, Credential.HeaderOf(secret));
     }
 
     /// <summary>Returns the reason why a request's sender is not accepted as a node, or null.</summary>

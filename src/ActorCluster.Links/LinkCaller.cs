@@ -21,6 +21,7 @@ sealed class LinkCaller(LinkOptions options, Func<LinkGreeting> greeting, TimePr
         try
         {
             var own = new LinkGreeting(greeting()) { IsReversed = isReversed };
+            if (options.SecretFor?.Invoke(address) is { } secret) own.Token = secret;
             if (options.IsDirect && await DirectDialer.TryConnectAsync(address, own, options, either.Token).ConfigureAwait(false) is { } direct)
                 return direct;
             connection = LinkConnection.OverGrpc(Channel(address), ofClient: own.Address.Length == 0);
@@ -39,7 +40,7 @@ sealed class LinkCaller(LinkOptions options, Func<LinkGreeting> greeting, TimePr
     }
 
     /// <summary>Returns a human-readable explanation of a failure.</summary>
-    public string Explain(Exception e) => ConnectFailure.Explain(e, options.Tls is not null);
+    public string Explain(Exception e) => ConnectFailure.Explain(e, options.Tls?.Invoke() is not null);
 
     GrpcChannel Channel(string address) => GrpcChannel.ForAddress(Dialer.UriOf(address, options), new GrpcChannelOptions
     {

@@ -55,7 +55,13 @@ public sealed record LinkOptions
     public TimeSpan SilentCaller { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the TLS options for an outbound connection, and is called for each one. Null means plain HTTP/2.</summary>
-    public Func<SslClientAuthenticationOptions>? Tls { get; init; }
+    public Func<SslClientAuthenticationOptions?>? Tls { get; init; }
+
+    /// <summary>Returns whether an address without TLS may be called in plain text. Set it also if <see cref="Tls"/> can return null.</summary>
+    internal Func<string, bool>? AllowsPlain { get; init; }
+
+    /// <summary>Returns the cluster's secret if the member at an address needs to see it.</summary>
+    internal Func<string, string?>? SecretFor { get; init; }
 
     /// <summary>Maps a node's advertised address to the address to connect to. Null uses the advertised address.</summary>
     public Func<string, string>? Via { get; init; }
@@ -66,7 +72,7 @@ public sealed record LinkOptions
     /// <summary>Gets the function that returns all addresses of a host name.</summary>
     internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
 
-    /// <summary>The client's token or cluster secret to send to peers. It is a function so that printing these options does not reveal it.</summary>
+    /// <summary>The client's token to send to peers. It is a function so that printing these options does not reveal it.</summary>
     public Func<string?>? Token { get; init; }
 
     /// <summary>The name that peers' TLS certificates must have. Null uses the host of the peer's address.</summary>

@@ -77,6 +77,9 @@ public sealed class NodeLinks : IAsyncDisposable
 
     internal CancellationToken Closing => _closing.Token;
 
+    /// <inheritdoc cref="LinkOptions.SecretFor"/>
+    internal string? SecretFor(string address) => _options.SecretFor?.Invoke(address);
+
     /// <summary>Sets this process's handshake identity. Call it before sending the first message.</summary>
     /// <param name="address">The address at which other nodes reach this process, or empty for a client.</param>
     /// <param name="systemId">The ID of this process's actor system.</param>

@@ -81,7 +81,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _access = new(() => new AccessHost(options, _tls.Value, _dated.Time, setup.Loggers));
         Observers = new ObserverRegistry(setup.Loggers, setup.Time);
         _stages = new Stages(Name, setup.Time, _logger);
-        _engine = new EngineHost(options, setup, _tls, _access);
+        _engine = new EngineHost(options, setup, _access);
         _proto = new(() => new ProtoClusterHost(System, options, setup, AwaitStartAsync, ShutDownAsync));
         _features = new FeatureContext(this, options, _dated, _cancelStart.Token);
         Memory = setup.Memory ?? MemoryBudget.OfProcess(divisor: options.IsInMemory ? 2 : 1);
@@ -275,6 +275,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     Stage[] StartupStages() =>
     [
         new("data directory", _member.OpenDirectory, _member.CloseDirectory),
+        new("access", () => Access.Recall(_member.Identity.StoredView()), static () => { }),
         new("log", OpenLog, _member.CloseLog) { KeepsGround = true }, // a hung log may still write, so the directory stays locked
         new("cluster port", OpenPort, _member.ClosePortAsync),
         new("actor system", () => _engine.StartAsync(_member.Port), _engine.StopAsync),
@@ -303,7 +304,6 @@ public sealed partial class ClusterNode : IAsyncDisposable
     async Task StartStagesAsync()
     {
         if (_options.Storage && _options.IsInMemory) LogInMemory(Name);
-        if (_options.Storage && UnauthenticatedEndpoints.Of(_options) is { Count: > 0 } open) LogOpen(Name, string.Join(", ", open));
         if (!TimeZoneInfo.TryFindSystemTimeZoneById("America/New_York", out _)) LogNoTimeZones(Name);
         Watch(_member.Failed);
         try
@@ -371,9 +371,10 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     LinkOptions LinkSettings() => _setup.ConfigureLinks(new()
     {
-        Tls = _tls.Value?.Options.ForCalls(_setup.Time),
-        PeerName = _tls.Value?.Options.PeerName,
-        Token = Access.Secret,
+        Tls = Access.PortTls?.ForCalls(_setup.Time),
+        PeerName = Access.PortTls?.PeerName,
+        AllowsPlain = Access.PortTls?.AllowsPlain,
+        SecretFor = _options.Storage ? Access.SecretFor : null,
         Questions = Memory.Questions,
         Responses = Memory.Responses,
         MaxWaitingBytes = Memory.WaitingOnLink,
@@ -413,6 +414,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             MeasureLoad = new LoadMeter(System, () => Groups, _setup.Time).Measure,
             LogStalledFor = () => _member.LogStalledFor,
             IsDiskless = _options.IsInMemory,
+            Access = Access.Mode,
             HasBackup = !string.IsNullOrEmpty(_options.BackupTo),
             Forming = forming with { FormsAtOnce = forming.FormsAtOnce || _setup.FormsAtOnce || _setup.IsDevelopment },
         };
@@ -461,6 +463,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     {
         warnings.Watch(new OpenFilesWatch(NodeReports.OpenFiles, _setup.Time).Condition);
         if (_tls.Value is { } tls) warnings.Watch(tls.Conditions);
+        warnings.Watch(AccessWarnings.Of(_options, Access.Guard));
         if (_setup.IgnoredProtection is { } ignored) warnings.Watch(new NodeCondition("protection_ignored", _ => ignored));
         foreach (var own in _setup.Warnings()) warnings.Watch(new NodeCondition(own.Name, _ => own.Problem));
         warnings.Look(); // What is wrong from the start is logged before the node serves.
@@ -534,13 +537,6 @@ public sealed partial class ClusterNode : IAsyncDisposable
         Message = "{Name} keeps its data in memory: NOTHING SURVIVES THIS PROCESS. After a restart it is a new node with a new uid, "
             + "and data is lost when a majority of such nodes stop")]
     partial void LogInMemory(string name);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "{Name} allows any caller that can reach {Places} to read and change all data. "
-            + "Require tokens (--tokens true), in an application with the setting ActorCluster:Tokens, or client certificates "
-            + "(docs/guides/security.md)")]
-    partial void LogOpen(string name, string places);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Name} has no IANA time zones. Calendar reminders with a time zone cannot be set here, and "
         + "wait while this node leads their partition. Install tzdata, or ICU on Windows")]

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorCluster.Access;
 using ActorCluster.Links;
+using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
@@ -25,12 +26,11 @@ sealed class EngineHost
 
     /// <param name="options">The node's settings.</param>
     /// <param name="setup">The application's options.</param>
-    /// <param name="tls">The node's TLS, or null if TLS is disabled.</param>
     /// <param name="access">The node's access control.</param>
-    public EngineHost(ActorClusterOptions options, ClusterNodeSetup setup, Lazy<NodeTls?> tls, Lazy<AccessHost> access)
+    public EngineHost(ActorClusterOptions options, ClusterNodeSetup setup, Lazy<AccessHost> access)
     {
         (_options, _setup) = (options, setup);
-        _system = new(() => Create(tls.Value, access.Value));
+        _system = new(() => Create(access.Value));
         _problems = new MessageProblems(
             $"node {options.Name}",
             "register it on every node with services.AddProtoActors(proto => proto.AddMessages(typeof(TheMessage)))",
@@ -62,7 +62,7 @@ sealed class EngineHost
         _log?.Dispose();
     }
 
-    ActorSystem Create(NodeTls? tls, AccessHost access)
+    ActorSystem Create(AccessHost access)
     {
         var proto = _setup.ProtoActors;
         var listen = HostPort.Parse(_options.Listen);
@@ -87,9 +87,8 @@ sealed class EngineHost
 
         // An actor that the application spawns before the start then has a PID that other nodes can use.
         if (advertised.Port != 0) system.SetAddress(RemoteHost.InPid(advertised.Host), advertised.Port);
-        remote = tls is null
-            ? remote.WithConnections(system, time: _setup.Time, authorization: access.AuthorizationFor).WithConnectionFilter(access.Actors.Admits)
-            : tls.Secure(remote, system);
+        string? AuthorizationFor(string address) => access.SecretFor(address) is { } secret ? Credential.HeaderOf(secret) : null;
+        remote = remote.WithConnections(system, access.PortTls, _setup.Time, authorization: AuthorizationFor).WithConnectionFilter(access.Admits);
         var types = new MessageTypes(remote, proto.Types, proto.Assemblies, _problems);
         proto.Files.ForEach(types.Add);
         system.Extensions.Register(types);

@@ -67,14 +67,14 @@ public sealed partial class HttpApi : IDisposable
             {
                 await CheckReaderAndDispatchAsync(http, outside);
             }
+            else if (_gate is null or { IsInsecure: true } && _origins.Check(http) is { } reason)
+            {
+                await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.Refused, reason));
+            }
             else if (_gate is not null)
             {
                 await _gate.PrepareAsync(http);
                 await AuthorizeAndDispatchAsync(http, _gate, outside);
-            }
-            else if (_origins.Check(http) is { } reason)
-            {
-                await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.Refused, reason));
             }
             else
             {

@@ -58,6 +58,6 @@ public sealed class OriginCheckTests
         app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Add("http://[::]:8080");
         var request = new DefaultHttpContext { RequestServices = app.Services, Request = { Headers = { Host = "alias.example" } } };
 
-        Assert.Null(new OriginPolicy([]) { LoopbackNames = [] }.Check(request));
+        Assert.Null(new OriginPolicy([]) { OwnNames = [] }.Check(request));
     }
 }

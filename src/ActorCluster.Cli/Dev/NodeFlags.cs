@@ -9,7 +9,7 @@ static class NodeFlags
     /// </summary>
     static readonly string[] Settings =
     [
-        "Storage", "ApplicationToken", "ApplicationTokenFile", "ClaimsKinds",
+        "Insecure", "Storage", "ApplicationToken", "ApplicationTokenFile", "ClaimsKinds",
         "Advertise", "DynamoDb", "DynamoDbKeys", "DynamoDbS3", "LegacyKeyValueApi", "LegacyRaftApi", "LegacyTableApi",
         "OlderKeys", "OlderRaft", "OlderTables", "TlsCertificate", "TlsKey", "TlsAuthority",
         "TlsMemberName", "HttpTls", "Tokens", "AllowedOrigins", "ClusterSecret", "Issuer", "IssuerAudience", "IssuerNameClaim", "IssuerRoleClaim",

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Links;
+using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -14,11 +15,13 @@ namespace ActorCluster.Cli.Grains;
 /// <summary>Calls a cluster's HTTP API through any reachable node.</summary>
 /// <param name="client">Lists the nodes.</param>
 /// <param name="tls">The caller's TLS files, if the cluster uses TLS.</param>
-/// <param name="token">The caller's token, if the nodes require one.</param>
+/// <param name="token">The caller's token or the cluster's secret, if the nodes require one.</param>
 /// <param name="via">Replacement addresses for nodes whose advertised address is not reachable from here.</param>
 /// <param name="timeout">The timeout of each request.</param>
 sealed class NodeHttp(ActorClusterClient client, TlsFiles? tls, string? token, Dictionary<string, string> via, TimeSpan timeout)
 {
+    readonly Presentation _presented = Presentation.Of(token);
+
     /// <summary>Sends a request to each node in turn until one accepts the connection.</summary>
     /// <param name="path">The escaped request path.</param>
     /// <param name="body">The JSON to POST, or null for a GET request.</param>
@@ -31,14 +34,15 @@ sealed class NodeHttp(ActorClusterClient client, TlsFiles? tls, string? token, D
         var members = await client.Admin.MembersAsync(ct);
         var troubles = new List<string>();
         using var credentials = tls is null ? null : TlsCredentials.Open(tls, TimeProvider.System, NullLogger.Instance);
+        var security = credentials?.Options ?? _presented.Tls;
         foreach (var node in members.Members_.Where(m => m.State == MemberState.Up && m.HttpAddress.Length > 0).OrderByDescending(
             m => m.Uid == members.AnsweredByUid))
         {
-            var isHttps = credentials is not null && (await client.Admin.VitalsAsync(node.Address, ct)).Https;
+            var isHttps = security is not null && (await client.Admin.VitalsAsync(node.Address, ct)).Https;
             var options = new LinkOptions
             {
-                Tls = isHttps ? credentials!.Options.ForCalls(TimeProvider.System) : null,
-                PeerName = isHttps ? tls!.PeerName : null,
+                Tls = isHttps ? security!.ForCalls(TimeProvider.System) : null,
+                PeerName = isHttps ? security!.PeerName : null,
                 Via = address => via.GetValueOrDefault(address, address),
             };
             try
@@ -66,7 +70,7 @@ sealed class NodeHttp(ActorClusterClient client, TlsFiles? tls, string? token, D
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, place);
         if (body is not null) request.Content = new ByteArrayContent(body) { Headers = { { "Content-Type", "application/json" } } };
-        if (token is not null) request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        if (_presented.Token is { } sent) request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", sent);
         if (idempotencyKey is not null) request.Headers.TryAddWithoutValidation("Idempotency-Key", idempotencyKey);
         request.Headers.Add("X-Deadline-Ms", Math.Ceiling(timeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
         try

@@ -183,6 +183,8 @@ static class ClusterFindings
         "seeds_unreadable" => "repair the DNS name or the file, or remove it from the seeds",
         "udp_unavailable" => "free the UDP port that has the number of the cluster port, then restart the node",
         "certificate_expiring" or "tls_files_invalid" => "write a valid certificate and key into the node's TLS files; it needs no restart",
+        "insecure" => "give every node the cluster's secret and every caller a token, then restart each node without Insecure",
+        "secret_readable" => "run chmod o= on that file, then restart the node; rotate the secret if others may have read it",
         "protection_ignored" => "move the setting into the application's configuration section, then restart the application",
         "message_rejected" => "register the type of the message on every node, or make it serializable",
         "issuer_unreachable" => "check the Issuer setting, and the network between the node and the issuer",

@@ -110,7 +110,7 @@ static class DoctorChecks
             .Select(n => new CertificateLife(n.Member.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)n.Vitals!.CertificateEndsMs)))
             .Concat(own is { } mine ? [mine] : []).ToArray();
         return Or(
-            new("certificates", lives.Length == 0 ? "none: the cluster does not use TLS" : $"the first expires at {Time(lives.Min(l => l.Ends))}"),
+            new("certificates", lives.Length == 0 ? "none that can expire" : $"the first expires at {Time(lives.Min(l => l.Ends))}"),
             lives.Where(l => l.Ends - now < ExpiryWarningPeriod).Select(l =>
                 new Finding(
                     l.Who,

@@ -27,7 +27,7 @@ sealed class TokenCheck(AccessGuard guard)
     {
         var credential = Credential.Of(http.Request.Headers[Header].ToString());
         await guard.PrepareAsync(credential).ConfigureAwait(false);
-        var admission = guard.Enter(credential, http.Connection.ClientCertificate);
+        var admission = guard.Enter(credential, http.Connection);
         return admission.Caller is { } caller && admission.Failure is null ? caller : throw ApiException.Of(admission.Failure!);
     }
 

@@ -16,6 +16,9 @@ public sealed class Caller(string name, AccessRole role, AccessLimits? limits = 
 
     public string Name { get; } = name;
 
+    /// <summary>Gets whether the caller has no valid token, and was admitted because the node is open.</summary>
+    internal bool IsAnonymous => Name.Length == 0;
+
     /// <summary>Gets the number that the caller's sessions and idempotency keys are bound to. By default it derives from the name.</summary>
     public ulong Principal { get; init; } = Principals.Of(name);
 

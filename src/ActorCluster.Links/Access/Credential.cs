@@ -24,7 +24,10 @@ public readonly record struct Credential(ulong A, ulong B, ulong C, ulong D)
     const string Scheme = "Bearer ";
 
     /// <summary>The prefix by which users and secret scanners recognize a token.</summary>
-    const string Prefix = "actk_";
+    internal const string Prefix = "actk_";
+
+    /// <summary>Separates a token from the fingerprint of its cluster's authority, which is not secret and not hashed.</summary>
+    const char BeforeAuthority = '.';
 
     /// <summary>The prefix of every JSON Web Token: <c>{"</c> in base64url.</summary>
     const string IssuedPrefix = "eyJ";
@@ -38,10 +41,17 @@ public readonly record struct Credential(ulong A, ulong B, ulong C, ulong D)
     /// <summary>Generates a random token.</summary>
     public static string NewToken() => Prefix + Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(HashBytes));
 
+    /// <summary>Appends the fingerprint by which the holder of a token verifies the nodes, unless it is empty.</summary>
+    internal static string WithAuthority(string token, string fingerprint) => fingerprint.Length == 0 ? token : token + BeforeAuthority + fingerprint;
+
+    /// <summary>Returns the fingerprint that a token ends with, or null if it has none.</summary>
+    internal static string? AuthorityIn(string token) => AuthorityAt(token) is >= 0 and var at ? token[(at + 1)..] : null;
+
     public static Credential Of(ReadOnlySpan<char> token)
     {
         if (token.StartsWith(IssuedPrefix, StringComparison.Ordinal) && token.Count('.') == 2) return OfIssued(token);
         if (token.IsEmpty || token.Length > MaxLength) return default;
+        if (AuthorityAt(token) is >= 0 and var at) token = token[..at];
         Span<byte> text = stackalloc byte[3 * MaxLength];
         Span<byte> hash = stackalloc byte[HashBytes];
         SHA256.HashData(text[..Encoding.UTF8.GetBytes(token, text)], hash);
@@ -80,6 +90,8 @@ public readonly record struct Credential(ulong A, ulong B, ulong C, ulong D)
     public override int GetHashCode() => A.GetHashCode();
 
     public override string ToString() => IsNone ? "no token" : "a token";
+
+    static int AuthorityAt(ReadOnlySpan<char> token) => token.StartsWith(Prefix, StringComparison.Ordinal) ? token.IndexOf(BeforeAuthority) : -1;
 
     static Credential OfIssued(ReadOnlySpan<char> token)
     {

@@ -34,8 +34,6 @@ sealed class TokenTable
     public (KnownToken Token, bool IsOld)? Find(Credential credential, long nowMs) =>
         _byHash.TryGetValue(credential, out var found) && nowMs < found.UntilMs ? (found.Token, found.UntilMs != long.MaxValue) : null;
 
-    public bool HasOperator(long nowMs) => _byName.Values.Any(token => token.Token.Role == AccessRole.Operator && !token.IsExpired(nowMs));
-
     public IReadOnlyList<TokenUse> NewUses() => [.. _byName.Values.Select(token => token.NewUse()).OfType<TokenUse>()];
 
     /// <returns>The time until the next token expires, or null if none will.</returns>

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net.Security;
 using System.Security.Authentication;
 using ActorCluster.Protocol.Links;
 
@@ -16,22 +15,14 @@ static class DirectDialer
     /// </summary>
     public static async Task<LinkConnection?> TryConnectAsync(string address, LinkGreeting greeting, LinkOptions options, CancellationToken ct)
     {
-        var name = Dialer.UriOf(address, options).IdnHost;
-        var stream = await Dialer.ConnectAsync(address, options, ct).ConfigureAwait(false);
-        if (options.Tls is not null) stream = new SslStream(stream);
-        var input = PipeReader.Create(stream, Reading);
-        var frames = new FrameStream(input, stream, options, Dialer.NetworkTime);
-        var connection = new LinkConnection(frames, frames, frames, stream);
+        LinkConnection? connection = null;
         var isOpen = false;
         try
         {
-            if (stream is SslStream secure)
-            {
-                var tls = options.Tls!();
-                (tls.TargetHost, tls.ApplicationProtocols) = (name, [SslApplicationProtocol.Http2]);
-                await secure.AuthenticateAsClientAsync(tls, ct).ConfigureAwait(false);
-            }
-
+            var stream = await Dialer.ConnectAsync(address, options, isHttp2: true, ct).ConfigureAwait(false);
+            var input = PipeReader.Create(stream, Reading);
+            var frames = new FrameStream(input, stream, options, Dialer.NetworkTime);
+            connection = new LinkConnection(frames, frames, frames, stream);
             await stream.WriteAsync(FrameStream.Preface, ct).ConfigureAwait(false);
             await frames.WriteAsync(new LinkFrame { Greeting = greeting }, ct).ConfigureAwait(false);
             isOpen = await FrameStream.ReadPrefaceAsync(input, ct).ConfigureAwait(false) && await frames.MoveNext(ct).ConfigureAwait(false);
@@ -43,7 +34,7 @@ static class DirectDialer
         }
         finally
         {
-            if (!isOpen) await connection.DisposeAsync().ConfigureAwait(false);
+            if (!isOpen && connection is not null) await connection.DisposeAsync().ConfigureAwait(false);
         }
     }
 }

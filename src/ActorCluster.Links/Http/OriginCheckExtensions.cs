@@ -20,7 +20,7 @@ public static class OriginCheckExtensions
         var section = app.ApplicationServices.GetRequiredService<IConfiguration>().GetSection(setting);
         var text = section.Value is { Length: > 0 } value ? value : string.Join(',', section.GetChildren().Select(item => item.Value));
         var allowed = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        var policy = new OriginPolicy(allowed) { Setting = setting, LoopbackNames = [Dns.GetHostName()] };
+        var policy = new OriginPolicy(allowed) { Setting = setting, OwnNames = [Dns.GetHostName()] };
         return app.Use((http, next) => policy.Check(http) is { } reason ? OriginRejection.WriteAsync(http, reason) : next(http));
     }
 }

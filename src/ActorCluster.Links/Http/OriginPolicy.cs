@@ -4,12 +4,13 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Links.Http;
 
 /// <summary>
 /// Protects listeners that require no token from web pages. A browser lets any page send a POST to any address that the browser reaches (cross-site
-/// request forgery), and a page whose own host name resolves to loopback can also read the responses (DNS rebinding). This class is thread-safe.
+/// request forgery), and a page whose own host name resolves to the server can also read the responses (DNS rebinding). This class is thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OriginPolicy
@@ -18,6 +19,9 @@ public sealed class OriginPolicy
     public const string EntryFormat = "origins such as https://ops.example:8443, host names such as node.example, or *, separated by commas";
 
     const string Any = "*";
+
+    /// <summary>The endings of names that nobody can register, so that no page on the internet has one.</summary>
+    static readonly string[] PrivateDomains = [".svc", ".local", ".internal", ".home.arpa"];
 
     readonly HashSet<string> _origins = new(StringComparer.OrdinalIgnoreCase);
     readonly HashSet<string> _hosts = new(StringComparer.OrdinalIgnoreCase);
@@ -51,8 +55,11 @@ public sealed class OriginPolicy
     /// <summary>Gets the name of the setting that holds the allowed entries. Error messages mention it.</summary>
     public string Setting { get; init; } = "AllowedOrigins (--allowed-origins)";
 
-    /// <summary>Gets the host names of a process that listens only on loopback. If it is null, the Host header is not checked.</summary>
-    public IReadOnlyCollection<string>? LoopbackNames { get; init; }
+    /// <summary>Gets the host names of the process. If it is null, the Host header is not checked.</summary>
+    public IReadOnlyCollection<string>? OwnNames { get; init; }
+
+    /// <summary>Gets whether the process listens beyond loopback, where callers also use the names of their private network.</summary>
+    internal bool IsOnNetwork { get; init; }
 
     /// <summary>Returns whether a text is an origin, a host name or *.</summary>
     public static bool IsValidEntry(string entry) =>
@@ -69,11 +76,10 @@ public sealed class OriginPolicy
         if (_allowsAny) return null;
         var request = http.Request;
         if (request.Headers.Origin.Count > 0 && !IsTrustedPage(request)) return ForeignOrigin(request);
-        if (LoopbackNames is null) return null;
+        if (OwnNames is null) return null;
         var host = HostOf(request).TrimEnd('.');
-        if (host.IsEmpty || IPAddress.IsValid(host) || IsKnownName(host.ToString(), LoopbackNames) || ListensBeyondLoopback(http)) return null;
-        return $"The host '{Printable.Of(host.ToString())}' is not a name of this server, which listens only on loopback. "
-            + $"To allow it, add it to the setting {Setting}.";
+        if (host.IsEmpty || IPAddress.IsValid(host) || IsKnownName(host.ToString(), OwnNames) || IsNameOnNetwork(http, host.ToString())) return null;
+        return $"The host '{Printable.Of(host.ToString())}' is not a name of this server. To allow it, add it to the setting {Setting}.";
     }
 
     /// <summary>
@@ -100,6 +106,17 @@ public sealed class OriginPolicy
 
     bool IsKnownName(string host, IReadOnlyCollection<string> names) =>
         IsLoopback(host) || _hosts.Contains(host) || names.Contains(host, StringComparer.OrdinalIgnoreCase);
+
+    bool IsNameOnNetwork(HttpContext http, string host)
+    {
+        // A deployed application has public names that only it knows, and authorizes the node's routes itself.
+        var isApplication = ListensBeyondLoopback(http);
+        if (isApplication && http.RequestServices.GetService<IHostEnvironment>()?.IsDevelopment() != true) return true;
+
+        // A browser does not complete a handshake for a name that the certificate lacks.
+        return (IsOnNetwork || isApplication) && (http.Request.IsHttps || !host.Contains('.')
+            || Array.Exists(PrivateDomains, domain => host.EndsWith(domain, StringComparison.OrdinalIgnoreCase)));
+    }
 
     /// <summary>Returns the Host header without its port. It does not allocate, because it runs for every request.</summary>
     static ReadOnlySpan<char> HostOf(HttpRequest request)

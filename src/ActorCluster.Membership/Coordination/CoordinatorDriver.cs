@@ -185,9 +185,9 @@ sealed class CoordinatorDriver(
             return;
         }
 
-        if (Capabilities.Refusal(node, table.Committed.Capability) is { } tooOld)
+        if ((Capabilities.Refusal(node, table.Committed.Capability) ?? AccessModes.Refusal(node.Access, table.Committed)) is { } unfit)
         {
-            Refuse(tooOld);
+            Refuse(unfit);
             return;
         }
 

@@ -1,4 +1,3 @@
-using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft.Storage;
 using Google.Protobuf;
 using Proto;
@@ -26,7 +25,7 @@ sealed partial class MembershipActor
         if (_store.ClusterId.Length == 0) return;
         _isRecalled = true;
         if (_store.LastView.IsEmpty) return;
-        _table.ApplySnapshot(CommittedView.Parser.ParseFrom(_store.LastView.Span));
+        _table.ApplySnapshot(_store.StoredView());
         _recalledView = _keptView = _table.View;
     }
 

@@ -29,6 +29,9 @@ public sealed record MembershipOptions
     /// </summary>
     public RemovalPolicy Removal { get; init; } = new();
 
+    /// <summary>Gets whom the node admits by its own settings (see <see cref="AccessModes"/>).</summary>
+    internal AccessMode Access { get; init; }
+
     /// <summary>
     /// Gets the capability level that the node advertises and supports. Only tests set it lower than <see cref="Capabilities.Current"/>.
     /// </summary>

@@ -217,6 +217,7 @@ public sealed partial class MembershipService : IAsyncDisposable
                 Removal = Options.Removal,
                 IsDiskless = Options.IsDiskless,
                 HasBackup = Options.HasBackup,
+                Access = Options.Access,
             };
             self.Roles.Add(Options.Roles.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
             self.Kinds.Add(kinds.Order(StringComparer.Ordinal));

@@ -151,6 +151,9 @@ public sealed class NodeIdentityStore : IDisposable
         }
     }
 
+    /// <summary>Returns the member table that the last process has saved, or an empty one.</summary>
+    internal Protocol.Membership.CommittedView StoredView() => Protocol.Membership.CommittedView.Parser.ParseFrom(LastView.Span);
+
     /// <summary>Takes back this start, because the directory is an old copy. The next start is then rejected in the same way.</summary>
     internal void UndoStart()
     {

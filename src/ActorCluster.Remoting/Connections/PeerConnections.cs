@@ -108,15 +108,20 @@ sealed class PeerConnections : DelegatingHandler
     async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
     {
         var target = PlaceOf(context.DnsEndPoint);
-        var stream = await HostConnector.ConnectAsync(target.Host, target.Port, TimeProvider.System, ct).ConfigureAwait(false);
+        ValueTask<Stream> OpenAsync() => HostConnector.ConnectAsync(target.Host, target.Port, TimeProvider.System, ct);
+        if (_tls is null) return await OpenAsync().ConfigureAwait(false);
+        string? refusal = null;
+        var options = _tls.CallTo(reason => refusal = reason);
+        options.TargetHost ??= context.DnsEndPoint.Host;
+        options.ApplicationProtocols = [SslApplicationProtocol.Http2];
+        var allowsPlain = _options!.AllowsPlain?.Invoke($"{context.DnsEndPoint.Host}:{context.DnsEndPoint.Port}") == true;
         try
         {
-            return _tls is null ? stream : await SecureAsync(stream, _tls, context.DnsEndPoint.Host, ct).ConfigureAwait(false);
+            return await TlsDialer.ConnectAsync(OpenAsync, options, allowsPlain, ct).ConfigureAwait(false);
         }
-        catch
+        catch (Exception e) when (e is AuthenticationException or IOException)
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
-            throw;
+            throw new AuthenticationException(refusal is null ? $"TLS handshake failed: {e.Message}" : $"this system rejected the peer: {refusal}");
         }
     }
 
@@ -126,27 +131,5 @@ sealed class PeerConnections : DelegatingHandler
         var place = _via($"{named.Host}:{named.Port}");
         var colon = place.LastIndexOf(':');
         return new DnsEndPoint(place[..colon], int.Parse(place.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture));
-    }
-
-    /// <summary>
-    /// Performs the TLS handshake. The HTTP handler cannot do this, because its TLS settings are fixed for all connections and a renewed certificate
-    /// needs new ones.
-    /// </summary>
-    static async Task<Stream> SecureAsync(Stream stream, TlsCaller tls, string host, CancellationToken ct)
-    {
-        string? refusal = null;
-        var secure = new SslStream(stream);
-        var options = tls.CallTo(reason => refusal = reason);
-        options.TargetHost = tls.PeerName ?? host;
-        options.ApplicationProtocols = [SslApplicationProtocol.Http2];
-        try
-        {
-            await secure.AuthenticateAsClientAsync(options, ct).ConfigureAwait(false);
-            return secure;
-        }
-        catch (Exception e) when (e is AuthenticationException or IOException)
-        {
-            throw new AuthenticationException(refusal is null ? $"TLS handshake failed: {e.Message}" : $"this system rejected the peer: {refusal}");
-        }
     }
 }

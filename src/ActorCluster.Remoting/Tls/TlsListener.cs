@@ -15,20 +15,26 @@ sealed partial class TlsListener(TlsOptions options, TimeProvider time, ILogger 
 
     readonly PeerCheck _check = new(options, time);
     readonly OwnCertificate _certificate = new(options.Certificate!, options.Intermediates);
+    readonly Dictionary<string, OwnCertificate> _byName = options.CertificatesByName.ToDictionary(
+        named => named.Key, named => new OwnCertificate(() => named.Value, intermediates: null), StringComparer.OrdinalIgnoreCase);
+
     // Rejections are logged at a limited rate, because any caller that can reach the port can trigger them.
     readonly LogThrottle _refusals = new(time, limit: 10, TimeSpan.FromSeconds(10));
 
     public TlsHandshakeCallbackOptions Handshakes() => new()
     {
         HandshakeTimeout = options.HandshakeTimeout,
-        OnConnection = context => ValueTask.FromResult(AnswerTo(context.Connection.RemoteEndPoint)),
+        OnConnection = context => ValueTask.FromResult(AnswerTo(context.Connection.RemoteEndPoint, context.ClientHelloInfo.ServerName)),
     };
 
-    /// <summary>Creates middleware that rejects and logs non-TLS callers before the handshake, which would otherwise fail silently.</summary>
-    public ConnectionDelegate RefusePlain(ConnectionDelegate handshake) => async connection =>
+    /// <summary>Creates middleware that tells TLS from plain text.</summary>
+    /// <param name="handshake">Serves the callers with TLS.</param>
+    /// <param name="plain">Serves the others. If it is null, they are rejected and logged, because their handshake would fail silently.</param>
+    public ConnectionDelegate ByFirstByte(ConnectionDelegate handshake, ConnectionDelegate? plain) => async connection =>
     {
         if (await FirstByteAsync(connection).ConfigureAwait(false) is not { } first) return; // The caller disconnected or timed out.
         if (first == HandshakeRecord) await handshake(connection).ConfigureAwait(false);
+        else if (plain is not null) await plain(connection).ConfigureAwait(false);
         else if (_refusals.TryEnter(out var suppressed)) LogRefused(logger, connection.RemoteEndPoint, "it does not use TLS", suppressed);
     };
 
@@ -50,9 +56,9 @@ sealed partial class TlsListener(TlsOptions options, TimeProvider time, ILogger 
         }
     }
 
-    SslServerAuthenticationOptions AnswerTo(EndPoint? caller) => new()
+    SslServerAuthenticationOptions AnswerTo(EndPoint? caller, string? serverName) => new()
     {
-        ServerCertificateContext = _certificate.Context,
+        ServerCertificateContext = _byName.GetValueOrDefault(serverName ?? "", _certificate).Context,
         EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
         ClientCertificateRequired = options.RequireClientCertificate,
         CertificateChainPolicy = _check.Policy(),
@@ -61,7 +67,7 @@ sealed partial class TlsListener(TlsOptions options, TimeProvider time, ILogger 
         AllowRenegotiation = false,
         RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
-            if (!options.RequireClientCertificate) return true;
+            if (!options.RequireClientCertificate || (certificate is null && options.AllowsPlain is not null)) return true;
             if (_check.Refusal(certificate, chain, errors) is not { } reason) return true;
             if (_refusals.TryEnter(out var suppressed)) LogRefused(logger, caller, reason, suppressed);
             return false;

@@ -1,7 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
+using ActorCluster.Client.Hosting;
 using ActorCluster.Links;
 using ActorCluster.Links.Access;
 using ActorCluster.Links.Http;
+using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Membership;
@@ -9,6 +11,8 @@ using ActorCluster.Tables.Calls;
 using ActorCluster.Web.OpenId;
 using Microsoft.Extensions.Logging;
 using Proto;
+using Proto.Remote;
+using Proto.Remote.GrpcNet;
 
 namespace ActorCluster.Access;
 
@@ -18,8 +22,10 @@ sealed class AccessHost : IAsyncDisposable
     readonly string _name;
     readonly TimeProvider _time;
     readonly ILogger _logger;
-    readonly string? _secret;
     readonly NodeTls? _tls;
+
+    /// <summary>Null unless the node's TLS follows from the secret. A port with the team's own certificates accepts no plain text.</summary>
+    readonly PlainPeers? _plain;
     MembershipHost? _member;
     AuditTrail? _audit;
     ViewPropagation? _reach;
@@ -31,13 +37,20 @@ sealed class AccessHost : IAsyncDisposable
     public AccessHost(ActorClusterOptions options, NodeTls? tls, TimeProvider time, ILoggerFactory loggers)
     {
         (_name, _tls, _time, _logger) = (options.Name, tls, time, loggers.CreateLogger("audit"));
-        var secrets = string.IsNullOrEmpty(options.ClusterSecret) ? [] : ClusterSecret.Read(options.ClusterSecret, out _);
-        _secret = secrets.Count == 0 ? null : secrets[0];
+        var secrets = AccessSettings.SecretsOf(options);
+        Mode = AccessSettings.ModeOf(options);
+        _plain = tls?.Fingerprint is null ? null : new PlainPeers(Mode, secrets);
+        PortTls = _plain is null ? tls?.Options : tls!.Options with { AllowsPlain = _plain.MayCall };
         Issuer = IssuerSettingsReader.Of(options) is { } issuer ? new OpenIdIssuer(issuer, time, loggers.CreateLogger<OpenIdIssuer>()) : null;
-        Guard = options.Tokens ? new AccessGuard([.. secrets.Select(secret => Credential.Of(secret))], IsMember, time, Issuer) : null;
+        Guard = Mode == AccessMode.Open ? null : new AccessGuard(secrets, IsMember, time, Issuer) { IsInsecure = Mode == AccessMode.Insecure };
         Origins = NodeOrigins.Of(options);
-        Actors = new ActorGate(Guard, [.. secrets.Select(secret => Credential.Of(secret))]) { BindsCallers = BindsCallers };
+        Actors = new ActorGate(Guard) { BindsCallers = BindsCallers };
     }
+
+    public AccessMode Mode { get; }
+
+    /// <summary>Gets the TLS of the cluster port and of calls to other members, or null.</summary>
+    public TlsOptions? PortTls { get; }
 
     /// <summary>Gets the guard that checks tokens, or null if tokens are not required.</summary>
     public AccessGuard? Guard { get; }
@@ -49,7 +62,7 @@ sealed class AccessHost : IAsyncDisposable
     public OriginPolicy Origins { get; }
 
     /// <summary>Gets the policy that listeners enforce. It is null with tokens, because a page of another origin has none.</summary>
-    public OriginPolicy? EnforcedOrigins => Guard is null ? Origins : null;
+    public OriginPolicy? EnforcedOrigins => Mode.Closes() ? null : Origins;
 
     public ActorGate Actors { get; }
 
@@ -59,21 +72,30 @@ sealed class AccessHost : IAsyncDisposable
     /// <summary>Gets the service for operators' token requests, or null before <see cref="Start"/>.</summary>
     public AccessService? Service { get; private set; }
 
-    /// <summary>
-    /// Returns the authorization header for an outgoing Proto.Remote connection. The secret is sent only to nodes, because a client can claim any
-    /// address and responses are then sent there.
-    /// </summary>
-    /// <param name="address">The destination, as host:port.</param>
-    /// <returns>The header, or null if the address is not a node's or there is no secret.</returns>
-    public string? AuthorizationFor(string address) => _secret is not null && (Actors.HasAdmitted(address) || IsMemberAt(address))
-        ? Credential.HeaderOf(_secret)
-        : null;
-
-    /// <summary>Returns the secret that this node presents to other nodes, or null if it has none.</summary>
-    public string? Secret() => _secret;
+    /// <inheritdoc cref="PlainPeers.SecretFor"/>
+    public string? SecretFor(string address) => _plain?.SecretFor(address);
 
     /// <summary>Returns why a caller that claims to be a node is rejected, or null if it is accepted.</summary>
-    public string? Refusal(LinkPeer caller) => _tls is not null ? _tls.Refusal(caller) : caller.IsNode ? Guard?.NodeRefusal(caller.Credential) : null;
+    public string? Refusal(LinkPeer caller) => caller.IsNode ? MemberRefusal(caller.Address, caller.Certificate, caller.Credential) : null;
+
+    /// <summary>Returns whether a stream of Proto.Remote is accepted. The messages of a client are checked one by one.</summary>
+    public bool Admits(IncomingConnection connection) =>
+        connection.MemberAddress is not { } address || MemberRefusal(address, connection.Certificate, Actors.CredentialOf(connection)) is null;
+
+    /// <summary>Checks the settings against the member table that the node has stored, before it opens its port.</summary>
+    /// <exception cref="ActorClusterOptionsException">The settings would open a closed cluster, or lock out the callers of an open one.</exception>
+    public void Recall(CommittedView view)
+    {
+        if (AccessModes.Refusal(Mode, view) is { } reason)
+        {
+            var problem = Mode == AccessMode.Open
+                ? new OptionProblem(nameof(ActorClusterOptions.ClusterSecret), null, $"a file, because {reason}")
+                : new OptionProblem(nameof(ActorClusterOptions.Insecure), "false", $"true, because {reason}");
+            throw StartErrors.Mark(new ActorClusterOptionsException([problem]));
+        }
+
+        _plain?.Learn(view.Capability, view.IsClosed, view.Members.Where(m => m.State != MemberState.Removed).Select(m => m.Node));
+    }
 
     /// <summary>Starts requiring tokens from clients. Call it before the first client connects.</summary>
     public void Stand(NodeLinks links)
@@ -82,7 +104,7 @@ sealed class AccessHost : IAsyncDisposable
         else links.Handlers.AnonymousAudit = Audit;
     }
 
-    bool BindsCallers() => _member?.Membership.Current.Capability >= Membership.Capabilities.BoundCallers;
+    bool BindsCallers() => _member?.Membership.Current.Capability >= Capabilities.BoundCallers;
 
     /// <summary>Starts the access service and the audit log. Call it once membership has been created.</summary>
     /// <param name="system">Publishes how far each view has propagated.</param>
@@ -95,15 +117,13 @@ sealed class AccessHost : IAsyncDisposable
         if (member.Links.Handlers.Clients is { } clients) clients.IsTrue = async question =>
             question.TableRequest is { } request
                 && await new RepairClaims(tables()).AreTrueAsync(request, deadlines.After(TimeSpan.FromMilliseconds(question.TimeLeftMs)));
-        if (Guard is not null) member.Membership.Changed += members =>
-        {
-            // Until the first view arrives, it is unknown whether any tokens exist.
-            if (members.View > 0) Guard.Learn(members.Access);
-        };
+        if (Guard is not null) member.Membership.Changed += Learn;
         _reach = new ViewPropagation(system, _time);
         Service = new AccessService(_name, Part, new CoordinatorLeader(member.Membership, member.Links, _time), _reach, member.Links, _time)
         {
             Level = () => member.Membership.Current.Capability,
+            Authority = AuthorityOfNewTokens,
+            RequiresOperator = Guard is not null,
         };
         Service.Serve();
         _audit = new AuditTrail(_name, Service.NoteAsync, Guard, _time, _logger);
@@ -120,13 +140,26 @@ sealed class AccessHost : IAsyncDisposable
         Issuer?.Dispose();
     }
 
-    bool IsMemberAt(string address) => _member?.Membership.Current.Members.Values.Any(member =>
-        member.State != MemberState.Removed && HostPort.TryParse(member.Address, out var at)
-            && string.Equals(at.ToString(), address, StringComparison.OrdinalIgnoreCase))
-            == true;
+    static IEnumerable<NodeInfo> NodesOf(MembershipSnapshot? members) =>
+        members?.Members.Values.Where(member => member.State != MemberState.Removed).Select(member => member.Node) ?? [];
+
+    void Learn(MembershipSnapshot members)
+    {
+        // Until the first view arrives, it is unknown whether the cluster is closed, and whether any tokens exist.
+        if (members.View == 0) return;
+        Guard!.IsClosed = members.IsClosed;
+        Guard.Learn(members.Access);
+        if (_plain?.Learn(members.Capability, members.IsClosed, NodesOf(members)) == true) _member!.Links.ReviewCallers();
+    }
+
+    string? MemberRefusal(string address, X509Certificate2? certificate, Credential credential) =>
+        certificate is null && _plain is not null ? _plain.Refusal(address, credential) : _tls?.Refusal(certificate, address);
+
+    /// <summary>The holder of a token with a fingerprint calls only with TLS, so it gets one only when every member has that.</summary>
+    string AuthorityOfNewTokens() =>
+        _tls?.Fingerprint is { } fingerprint && NodesOf(_member!.Membership.Current).All(node => node.Access != AccessMode.Open) ? fingerprint : "";
 
     /// <summary>Returns whether the certificate belongs to a current member.</summary>
-    bool IsMember(X509Certificate2 certificate) => _tls is not null && _member?.Membership.Current.Members.Values.Any(member =>
-        member.State != MemberState.Removed && HostPort.TryParse(member.Address, out var address) && _tls.IsOfMember(certificate, address.Host))
-            == true;
+    bool IsMember(X509Certificate2 certificate) =>
+        _tls?.IsOfMember(certificate, NodesOf(_member?.Membership.Current).Select(node => node.Address)) == true;
 }

@@ -19,6 +19,12 @@ sealed class AccessService(string node, AccessPart part, CoordinatorLeader leade
     /// <summary>Gets the function that returns the cluster's capability level.</summary>
     public Func<uint> Level { get; init; } = static () => Capabilities.Current;
 
+    /// <summary>Gets the function that returns the fingerprint for new tokens, or an empty string.</summary>
+    public Func<string> Authority { get; init; } = static () => "";
+
+    /// <summary>Gets whether only an authenticated operator may change tokens. They will stay valid when the cluster is closed.</summary>
+    public bool RequiresOperator { get; init; }
+
     public void Serve() => links.Handlers.Answer(LinkMessage.ContentOneofCase.AccessRequest, AnswerAsync, forClients: true);
 
     public async Task<AccessReply> AskAsync(AccessRequest request, string by, string from, CancellationToken ct)
@@ -26,6 +32,8 @@ sealed class AccessService(string node, AccessPart part, CoordinatorLeader leade
         if (request.Command is { } command)
         {
             if (command.Noted is not null) return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "only nodes write the audit log"));
+            if (RequiresOperator && by.Length == 0)
+                return Fail(Failures.NotExecuted(ErrorCode.UnknownCaller, "changing tokens requires the cluster's secret or an operator's token"));
             if (command.Create?.Token?.Role == AccessRole.Application && Level() < Capabilities.ApplicationNodes)
                 return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "not all nodes know the role application yet; upgrade all nodes"));
             command.Origin = new AuditEntry { AtMs = (ulong)time.GetUtcNow().ToUnixTimeMilliseconds(), By = by, From = from, Node = node };
@@ -33,7 +41,7 @@ sealed class AccessService(string node, AccessPart part, CoordinatorLeader leade
 
         var reply = await AskLeaderAsync(request, ct);
         if (reply.View > 0) await spread.ReachAsync(reply.View, ct);
-        return reply;
+        return request.Command is null ? reply : new AccessReply(reply) { Authority = Authority() };
     }
 
     /// <summary>Reports this node's token uses and audit entries to the coordinator.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using ActorCluster.Admin;
 using ActorCluster.Links.Access;
@@ -15,12 +14,11 @@ using Proto.Remote;
 namespace ActorCluster.Access;
 
 /// <summary>
-/// Authorizes Proto.Remote connections and messages. The effect of a message on an application's actor is unknown here, so it requires an
+/// Authorizes clients' messages over Proto.Remote. The effect of a message on an application's actor is unknown here, so it requires an
 /// unrestricted writer. The admin actor receives the caller's identity and responds to unauthorized callers itself.
 /// </summary>
 /// <param name="guard">The token guard, or null if tokens are not required.</param>
-/// <param name="secrets">The secrets with which nodes authenticate each other.</param>
-sealed class ActorGate(AccessGuard? guard, IReadOnlyCollection<Credential> secrets)
+sealed class ActorGate(AccessGuard? guard)
 {
     static readonly AccessRight ToActors = new(AccessRole.Writer, AccessScope.Everything);
 
@@ -44,25 +42,8 @@ sealed class ActorGate(AccessGuard? guard, IReadOnlyCollection<Credential> secre
     /// <summary>The callers that have subscribed to the admin actor, by connection.</summary>
     readonly ConditionalWeakTable<IncomingConnection, Caller> _listeners = [];
 
-    /// <summary>The addresses of peers that have presented the secret. There is one entry for each node that ever connected.</summary>
-    readonly ConcurrentDictionary<string, bool> _nodes = new(StringComparer.OrdinalIgnoreCase);
-
     /// <inheritdoc cref="ClientQuestions.BindsCallers"/>
     public Func<bool> BindsCallers { get; init; } = static () => false;
-
-    /// <summary>Returns whether to accept a connection without TLS. If tokens are required, a node must present the cluster secret.</summary>
-    public bool Admits(IncomingConnection connection)
-    {
-        if (connection.IsClient) return true;
-        if (!secrets.Contains(CredentialOf(connection))) return guard is null;
-        _nodes.TryAdd(connection.MemberAddress!, true);
-        return true;
-    }
-
-    /// <summary>
-    /// Returns whether a peer at this address has presented the cluster secret. A node may connect before it appears in the member table.
-    /// </summary>
-    public bool HasAdmitted(string address) => _nodes.ContainsKey(address);
 
     /// <summary>
     /// Returns whether a subscriber of the admin actor may still be notified. A client's subscriber may be notified while its token is valid.
@@ -91,6 +72,6 @@ sealed class ActorGate(AccessGuard? guard, IReadOnlyCollection<Credential> secre
         return new ClientPass(null, mayHaveSession && BindsCallers() ? PrincipalHeader.Write(admission.Caller!.Principal) : null);
     }
 
-    Credential CredentialOf(IncomingConnection connection) => _credentials.GetValue(
+    public Credential CredentialOf(IncomingConnection connection) => _credentials.GetValue(
         connection, static connection => new StrongBox<Credential>(Credential.OfHeader(connection.Headers.GetValue("authorization")))).Value;
 }

@@ -36,7 +36,8 @@ static class IssuerSettingsReader
                 nameof(options.Issuer),
                 options.Issuer,
                 "an https URL, exactly as it appears in the issuer's tokens (http is allowed only on this machine)");
-        if (!options.Tokens) yield return new(nameof(options.Tokens), "false", "true, because Issuer requires token authentication");
+        if (AccessSettings.ModeOf(options) == Protocol.Membership.AccessMode.Open)
+            yield return new(nameof(options.Tokens), "false", "true, or a ClusterSecret, because Issuer requires token authentication");
         if (string.IsNullOrEmpty(options.IssuerAudience) && string.IsNullOrEmpty(options.IssuerClient))
             yield return new(nameof(options.IssuerAudience), null, "the audience that accepted tokens must have, unless IssuerClient is set");
         if (!ClaimRights.TryRead(options.IssuerRoles, out _)) yield return new(nameof(options.IssuerRoles), options.IssuerRoles, ClaimRights.Allowed);

@@ -12,7 +12,7 @@ static class NodeOrigins
             options.Listen, options.Http, options.DynamoDb, options.LegacyKeyValueApi, options.LegacyRaftApi, options.LegacyTableApi);
         string[] names =
             [options.Name, Dns.GetHostName(), options.TlsMemberName ?? "", .. listeners, .. HostsOf([options.Advertise, .. options.Seeds])];
-        return new OriginPolicy(options.AllowedOrigins) { LoopbackNames = Array.TrueForAll(listeners, OriginPolicy.IsLoopback) ? names : null };
+        return new OriginPolicy(options.AllowedOrigins) { OwnNames = names, IsOnNetwork = !Array.TrueForAll(listeners, OriginPolicy.IsLoopback) };
     }
 
     public static IEnumerable<OptionProblem> Check(ActorClusterOptions options) => options.AllowedOrigins

@@ -1,4 +1,5 @@
-using System.Net;
+using ActorCluster.Links.Http;
+using ActorCluster.Membership;
 
 namespace ActorCluster.Access;
 
@@ -8,19 +9,16 @@ static class UnauthenticatedEndpoints
     /// <summary>Returns the non-loopback addresses at which any caller has full access. The list is empty if there are none.</summary>
     public static IReadOnlyList<string> Of(ActorClusterOptions options)
     {
-        if (options.Tokens) return [];
-        var places = new List<string>();
-        if (string.IsNullOrEmpty(options.TlsCertificate)) places.Add(options.Listen);
+        if (AccessSettings.ModeOf(options).Closes()) return [];
+        var places = new List<string?>();
+        if (options.Storage && string.IsNullOrEmpty(options.TlsCertificate)) places.Add(options.Listen);
         if (options.HttpTls != HttpTls.Mutual)
         {
-            places.AddRange([options.Http ?? "", options.LegacyKeyValueApi ?? "", options.LegacyRaftApi ?? "", options.LegacyTableApi ?? ""]);
-            if (string.IsNullOrEmpty(options.DynamoDbKeys)) places.Add(options.DynamoDb ?? "");
+            places.Add(options.Http);
+            if (options.Storage) places.AddRange([options.LegacyKeyValueApi, options.LegacyRaftApi, options.LegacyTableApi]);
+            if (options.Storage && string.IsNullOrEmpty(options.DynamoDbKeys)) places.Add(options.DynamoDb);
         }
 
-        return [.. places.Where(IsFar)];
+        return [.. places.OfType<string>().Where(place => HostPort.TryParse(place, out var at) && !OriginPolicy.IsLoopback(at.Host))];
     }
-
-    static bool IsFar(string place) =>
-        HostPort.TryParse(place, out var at) && !string.Equals(at.Host, "localhost", StringComparison.OrdinalIgnoreCase)
-            && !(IPAddress.TryParse(at.Host, out var ip) && IPAddress.IsLoopback(ip));
 }

@@ -65,13 +65,8 @@ sealed class ApplicationHost
     public void OpenLinks(LinkOptions options)
     {
         _log = EngineLog.To(_setup.Loggers);
-
-        // The cluster's secret is what a member has, so it works until the node has a token of its own.
-        var token = _options.ApplicationToken?.Trim();
-        if (!string.IsNullOrEmpty(token)) options = options with { Token = () => token };
-        if (_options.ApplicationTokenFile is [_, ..] path) _tokenFile = new TokenFile(path);
-        if (_tokenFile is { } file) options = options with { Token = () => file.Token };
-        _links = new NodeLinks(options, _setup.Time);
+        _tokenFile = _options.ApplicationTokenFile is [_, ..] path ? new TokenFile(path) : null;
+        _links = new NodeLinks(ApplicationCredentials.AddTo(options, _options, _tokenFile, _setup.Time), _setup.Time);
         _links.IntroduceAsApplication(_secret, System.Id);
         _tokenFile?.Follow(_setup.Time, _links.RenewToken);
     }

@@ -110,10 +110,8 @@ public sealed class ActorClusterOptions
     public string? OlderTables { get => LegacyTableApi; set => LegacyTableApi = value; }
 
     /// <summary>
-    /// Gets or sets the PEM file with this node's certificate and any intermediate certificates. If it is null, <see cref="TlsKey"/> and
-    /// <see cref="TlsAuthority"/> must be null too, and the cluster does not use TLS. Renewed files are reloaded without a restart
-    /// (docs/guides/security.md,
-    /// TLS).
+    /// Gets or sets the PEM file with this node's certificate and any intermediate certificates, for a cluster with its own authority. It needs
+    /// <see cref="TlsKey"/> and <see cref="TlsAuthority"/>. Renewed files are reloaded without a restart (docs/guides/security.md).
     /// </summary>
     public string? TlsCertificate { get; set; }
 
@@ -132,17 +130,21 @@ public sealed class ActorClusterOptions
     /// <summary>Gets or sets whether the HTTP API and <see cref="DynamoDb"/> use TLS, with the node's certificate.</summary>
     public HttpTls HttpTls { get; set; }
 
-    /// <summary>Gets or sets whether callers need a token on every endpoint except /health (docs/guides/security.md).</summary>
+    /// <summary>Gets or sets whether callers need a token on every endpoint except /health. <see cref="ClusterSecret"/> implies it.</summary>
     public bool Tokens { get; set; }
 
+    /// <summary>Gets or sets whether the node may serve callers without a token beyond loopback, unless its cluster is closed.</summary>
+    public bool Insecure { get; set; }
+
     /// <summary>
-    /// Gets or sets the origins (<c>https://ops.example</c>) whose web pages may call the node, and further host names of a node that listens only on
-    /// loopback. The entry <c>*</c> turns both checks off (docs/guides/security.md).
+    /// Gets or sets the origins (<c>https://ops.example</c>) whose web pages may call the node, and further host names of the node.
+    /// The entry <c>*</c> turns both checks off (docs/guides/security.md).
     /// </summary>
     public IList<string> AllowedOrigins { get; set; } = [];
 
     /// <summary>
-    /// Gets or sets the file with a secret that only the nodes share. With <see cref="Tokens"/> and without TLS, it distinguishes nodes from clients.
+    /// Gets or sets the file with the secret that only the nodes share. It gives them mutual TLS, and makes them require tokens. A node that listens
+    /// beyond loopback needs it (docs/guides/security.md).
     /// </summary>
     public string? ClusterSecret { get; set; }
 

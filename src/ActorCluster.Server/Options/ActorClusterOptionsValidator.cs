@@ -146,16 +146,7 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         problems.AddRange(NodeOrigins.Check(options));
         problems.AddRange(IssuerSettingsReader.Check(options));
         if (TokenFile.Check(options) is { } tokenFile) problems.Add(tokenFile);
-        if (!string.IsNullOrEmpty(options.ClusterSecret))
-        {
-            if (ClusterSecret.Read(options.ClusterSecret, out var unread).Count == 0)
-                problems.Add(new(nameof(options.ClusterSecret), options.ClusterSecret, $"{ClusterSecret.Allowed} ({unread})"));
-        }
-        else if (options.Storage && options.Tokens && string.IsNullOrEmpty(options.TlsCertificate))
-        {
-            problems.Add(new(
-                nameof(options.ClusterSecret), null, $"{ClusterSecret.Allowed}, or TLS, because with Tokens the nodes must authenticate each other"));
-        }
+        problems.AddRange(AccessSettings.Check(options));
     }
 
     static void CheckRoles(ActorClusterOptions options, List<OptionProblem> problems)

@@ -105,17 +105,20 @@ public static class ActorClusterSettings
             (o, v) => o.TlsMemberName = v),
         Choice("HttpTls", "--http-tls", Defaults.HttpTls, "whether the HTTP API uses TLS; mutual: also require a client certificate", (o, v) =>
             o.HttpTls = v),
-        Flag("Tokens", "--tokens", Defaults.Tokens, "require a token on every endpoint except /health", (o, v) => o.Tokens = v),
+        Flag("Tokens", "--tokens", Defaults.Tokens, "require a token on every endpoint except /health; ClusterSecret implies it", (o, v) =>
+            o.Tokens = v),
+        Flag("Insecure", "--insecure", Defaults.Insecure, "serve callers without a token beyond loopback, unless the cluster is closed", (o, v) =>
+            o.Insecure = v),
         String(
             "AllowedOrigins", "--allowed-origins", "A,B,C", "none",
-            "origins whose web pages may call this node, and further host names of a loopback-only node; * allows all",
+            "origins whose web pages may call this node, and its further host names; * allows all",
             (o, v) => o.AllowedOrigins = SplitList(v)),
         String(
             "ClusterSecret",
             "--cluster-secret",
             "FILE",
             "none",
-            "file with a secret that all nodes share; with Tokens and without TLS, it distinguishes nodes from clients",
+            "file with the secret that all nodes share, which turns on TLS and tokens; required beyond loopback",
             (o, v) => o.ClusterSecret = v),
         String(
             "Issuer",

@@ -22,6 +22,7 @@ sealed partial class IgnoredSettings
         "Name", "Listen", "Advertise", "Http", "DynamoDb", "AllowedOrigins", "Issuer", "IssuerAudience", "Roles", "Zone", "Seeds", "Expect",
         "DataDirectory", "CacheMegabytes", "SyncInterval", "GracePeriod", "Removal", "Tick", "ProbeInterval", "Quarantine", "Metrics",
         "RequestTimeout", "ShutdownTimeout", "OnStop", "StopDelay", "Application", "ApplicationVersion", "Storage", "ApplicationToken",
+        "Insecure",
     ];
 
     readonly List<(string Field, string Advice)> _found = [];

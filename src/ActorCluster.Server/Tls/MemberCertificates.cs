@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Proto.Remote.GrpcNet;
 
 namespace ActorCluster;
 
@@ -10,10 +11,6 @@ namespace ActorCluster;
 /// <param name="sharedName">The name in all members' certificates, or null if each contains its own host.</param>
 sealed class MemberCertificates(string? sharedName)
 {
-    // RFC 5280, section 4.2.1.12.
-    const string ForServers = "1.3.6.1.5.5.7.3.1";
-    const string ForClients = "1.3.6.1.5.5.7.3.2";
-
     /// <summary>Returns why a certificate is not a member's, or null if it is one.</summary>
     /// <param name="certificate">A valid certificate signed by the authority.</param>
     /// <param name="host">The host by which the member is called, or null if it is unknown.</param>
@@ -22,7 +19,7 @@ sealed class MemberCertificates(string? sharedName)
         // A certificate without extended key usages is valid for any use. A client's may be like that, so it does not identify a member.
         var uses = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().SelectMany(e => e.EnhancedKeyUsages.Cast<Oid>())
             .Select(use => use.Value).ToList();
-        if (!uses.Contains(ForServers, StringComparer.Ordinal) || !uses.Contains(ForClients, StringComparer.Ordinal))
+        if (!uses.Contains(KeyUsages.ForServers, StringComparer.Ordinal) || !uses.Contains(KeyUsages.ForClients, StringComparer.Ordinal))
             return "its extended key usage does not include both serverAuth and clientAuth, which a node's certificate requires";
         if ((sharedName ?? host) is not { } name || certificate.MatchesHostname(name)) return null;
         return $"it is not valid for '{name}' (subject alternative name), "

@@ -1,41 +1,51 @@
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
-using ActorCluster.Links;
+using ActorCluster.Access;
 using ActorCluster.Raft.Actors;
 using Microsoft.Extensions.Logging;
-using Proto;
-using Proto.Remote;
 using Proto.Remote.GrpcNet;
 
 namespace ActorCluster;
 
-/// <summary>A node's mutual TLS: for its remote, for snapshots, which share the remote's port, and optionally for its HTTP API.</summary>
+/// <summary>A node's mutual TLS, from its certificate files or else from the cluster's secret. Its HTTP API may use it too.</summary>
 sealed class NodeTls : IDisposable
 {
     public const string MeterName = "ActorCluster.Tls";
 
-    readonly TlsCredentials _credentials;
+    readonly TlsCredentials? _files;
     readonly MemberCertificates _members;
-    readonly TimeProvider _time;
-    readonly Meter _meter;
+    readonly PeerCheck _check;
+    readonly Meter? _meter;
 
-    NodeTls(ActorClusterOptions options, TlsCredentials credentials, TimeProvider time)
+    /// <summary>The results of checking signatures. A connection has one object for its certificate, and many requests.</summary>
+    readonly ConditionalWeakTable<X509Certificate2, StrongBox<bool>> _signed = [];
+
+    NodeTls(TlsOptions tls, string? memberName, TimeProvider time) =>
+        (Options, _members, _check) = (tls, new MemberCertificates(memberName), new PeerCheck(tls, time));
+
+    NodeTls(ActorClusterOptions options, TlsCredentials files, TimeProvider time) : this(files.Options, NameOf(options), time)
     {
-        _credentials = credentials;
-        _members = new MemberCertificates(NameOf(options));
-        _time = time;
+        _files = files;
         _meter = new Meter(MeterName, null, [new("node", options.Name)]);
         _meter.CreateObservableGauge(
             "actorcluster.tls.certificate.remaining",
-            () => (_credentials.ValidUntil - _time.GetUtcNow()).TotalSeconds,
+            () => (files.ValidUntil - time.GetUtcNow()).TotalSeconds,
             "s",
             "Time until the certificate of this `node` expires");
     }
 
-    /// <summary>Loads the node's TLS files, or returns null if TLS is not configured.</summary>
+    /// <summary>Loads or derives the node's TLS, or returns null if it has neither certificate files nor a secret.</summary>
     /// <exception cref="TlsFilesException">The files have changed since the settings were checked, and cannot be used.</exception>
-    public static NodeTls? Open(ActorClusterOptions options, TimeProvider time, ILoggerFactory loggers) =>
-        FilesOf(options) is { } files ? new NodeTls(options, TlsCredentials.Open(files, time, loggers.CreateLogger<NodeTls>()), time) : null;
+    public static NodeTls? Open(ActorClusterOptions options, TimeProvider time, ILoggerFactory loggers)
+    {
+        if (FilesOf(options) is { } files) return new NodeTls(options, TlsCredentials.Open(files, time, loggers.CreateLogger<NodeTls>()), time);
+        if (AccessSettings.SecretsOf(options) is not [var first, ..] secrets) return null;
+        return new NodeTls(DerivedTls.Of(options, secrets), SecretAuthority.MemberName, time)
+        {
+            Fingerprint = new SecretAuthority(first).Fingerprint,
+        };
+    }
 
     /// <summary>Returns the problems in the TLS settings and in the files that they name.</summary>
     public static IEnumerable<OptionProblem> Check(ActorClusterOptions options, TimeProvider time)
@@ -48,11 +58,11 @@ sealed class NodeTls : IDisposable
         ];
         if (given.All(g => string.IsNullOrEmpty(g.Path)))
         {
-            if (options.HttpTls != HttpTls.Off)
+            if (options.HttpTls != HttpTls.Off && string.IsNullOrEmpty(options.ClusterSecret))
                 yield return new(
                     nameof(options.HttpTls),
                     options.HttpTls.ToString().ToLowerInvariant(),
-                    "off, unless TlsCertificate, TlsKey and TlsAuthority are set");
+                    "off, unless ClusterSecret is set, or TlsCertificate, TlsKey and TlsAuthority");
             if (!string.IsNullOrEmpty(options.TlsMemberName))
                 yield return new(
                     nameof(options.TlsMemberName), options.TlsMemberName, "no value, unless TlsCertificate, TlsKey and TlsAuthority are set");
@@ -71,55 +81,45 @@ sealed class NodeTls : IDisposable
         foreach (var problem in files.Check(time)) yield return new(given[(int)problem.File].Field, problem.Path, problem.Expected);
     }
 
-    /// <summary>
-    /// Requires every peer to present a certificate signed by the authority. A peer that claims to be a member needs a member's certificate
-    /// (<see cref="MemberCertificates"/>), because members have full access.
-    /// </summary>
-    public RemoteConfig Secure(RemoteConfig remote, ActorSystem system) =>
-        remote.WithConnections(system, _credentials.Options, _time).WithConnectionFilter(IsAuthenticPeer);
+    /// <summary>Gets the fingerprint of the secret's authority, or null if the node has its own certificate.</summary>
+    public string? Fingerprint { get; private init; }
 
-    /// <summary>Gets the time until which other nodes accept this node's certificate.</summary>
-    public DateTimeOffset ValidUntil => _credentials.ValidUntil;
+    /// <summary>Gets the time until which other nodes accept this node's certificate, or null if it does not expire.</summary>
+    public DateTimeOffset? ValidUntil => _files?.ValidUntil;
 
     /// <summary>Gets the warnings about the certificate and its files.</summary>
-    public NodeCondition[] Conditions =>
+    public NodeCondition[] Conditions => _files is not { } files ? [] :
     [
-        new("certificate_expiring", _ => _credentials.NeedsRenewal
+        new("certificate_expiring", _ => files.NeedsRenewal
             ? FormattableString.Invariant($"its TLS certificate expires at {ValidUntil:u}; from then on, others reject its new connections")
             : null),
-        new("tls_files_invalid", _ => _credentials.FilesProblem is { } problem
+        new("tls_files_invalid", _ => files.FilesProblem is { } problem
             ? $"its TLS files cannot be used, so it keeps its previous certificate and could not restart: {problem}"
             : null),
     ];
 
-    /// <summary>Gets the TLS options for this node's links.</summary>
-    public TlsOptions Options => _credentials.Options;
+    /// <summary>Gets the options that require a certificate of the authority from every peer.</summary>
+    public TlsOptions Options { get; }
 
-    /// <summary>
-    /// Returns why a caller is rejected, or null if it is accepted. A caller that claims to be a node needs the certificate of the node at that
-    /// address.
-    /// </summary>
-    public string? Refusal(LinkPeer caller)
+    /// <summary>Returns why the certificate of a handshake is not that of the member at an address, or null. Members have full access.</summary>
+    public string? Refusal(X509Certificate2? certificate, string address)
     {
-        if (!caller.IsNode) return null;
-        if (caller.Certificate is null) return "it has no certificate";
-        return HostPort.TryParse(caller.Address, out var member)
-            ? _members.Lacks(caller.Certificate, member.Host)
-            : $"'{caller.Address}' is not a valid address";
+        if (certificate is null) return "it has no certificate";
+        return HostPort.TryParse(address, out var member) ? _members.Lacks(certificate, member.Host) : $"'{address}' is not a valid address";
     }
 
-    /// <summary>Returns whether a certificate signed by the authority belongs to the member at a host.</summary>
-    public bool IsOfMember(X509Certificate2 certificate, string host) => _members.Lacks(certificate, host) is null;
+    /// <summary>Returns whether a certificate is a member's. It may come from an application's web server, which trusts other authorities.</summary>
+    public bool IsOfMember(X509Certificate2 certificate, IEnumerable<string> addresses) =>
+        addresses.Any(address => Refusal(certificate, address) is null)
+        && _signed.GetValue(certificate, unknown => new(_check.IsSigned(unknown))).Value;
 
     /// <summary>Returns the TLS options for the HTTP API's listener, or null for plain HTTP.</summary>
-    public TlsOptions? ForHttp(HttpTls asked) => asked == HttpTls.Off
-        ? null
-        : _credentials.Options with { RequireClientCertificate = asked == HttpTls.Mutual };
+    public TlsOptions? ForHttp(HttpTls asked) => asked == HttpTls.Off ? null : Options with { RequireClientCertificate = asked == HttpTls.Mutual };
 
     public void Dispose()
     {
-        _meter.Dispose();
-        _credentials.Dispose();
+        _meter?.Dispose();
+        _files?.Dispose();
     }
 
     static TlsFiles? FilesOf(ActorClusterOptions options)
@@ -150,11 +150,4 @@ sealed class NodeTls : IDisposable
     }
 
     static string? NameOf(ActorClusterOptions options) => string.IsNullOrEmpty(options.TlsMemberName) ? null : options.TlsMemberName;
-
-    bool IsAuthenticPeer(IncomingConnection connection)
-    {
-        if (connection.IsClient) return true;
-        return connection.Certificate is { } certificate && HostPort.TryParse(connection.MemberAddress, out var member)
-            && _members.Lacks(certificate, member.Host) is null;
-    }
 }

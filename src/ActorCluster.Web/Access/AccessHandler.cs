@@ -71,6 +71,7 @@ sealed class AccessHandler(IAdminQueries node, Deadlines deadlines)
         var connection = http.Connection;
         var reply = await access.AskAsync(
             request, caller?.Name ?? "", $"{connection.RemoteIpAddress}:{connection.RemotePort}", deadlines.After(timeout));
+        if (token is not null) token = Credential.WithAuthority(token, reply.Authority);
         if (reply.Failure is { } failure) await JsonResponse.WriteAsync(http, failure);
         else if (request.Tell is null)
             await JsonResponse.WriteAsync(http, StatusCodes.Status200OK, (name, token), static (json, made) => Write(json, made.name, made.token));

@@ -13,6 +13,9 @@ namespace ActorCluster.Web.Access;
 /// </summary>
 sealed class HttpGate(AccessGuard guard, OriginPolicy origins)
 {
+    /// <summary>Gets whether callers without a token may be served, so that web pages must be kept out.</summary>
+    public bool IsInsecure => guard.IsInsecure;
+
     /// <summary>Fetches from the token's issuer what <see cref="Authorize"/> needs, because that method never waits.</summary>
     public ValueTask PrepareAsync(HttpContext http) => guard.HasIssuer ? guard.PrepareAsync(CredentialOf(http)) : ValueTask.CompletedTask;
 
@@ -28,17 +31,16 @@ sealed class HttpGate(AccessGuard guard, OriginPolicy origins)
     /// <summary>Returns whether the response streams until the client disconnects. Such a response must end with the caller's token.</summary>
     public static bool IsStream(RoutedRequest request) => request.Path is DashboardHandler.StreamPath || KeysHandler.IsWatch(request.Http);
 
-    /// <summary>Returns whether a request that needs no token has a valid one anyway.</summary>
-    public bool IsAuthenticated(HttpContext http) => Authenticate(http).Failure is null;
+    /// <summary>Returns whether a request that needs no token may see what other requests need one for.</summary>
+    public bool IsAuthenticated(HttpContext http) => guard.IsOpen || Authenticate(http).Failure is null;
 
     Admission Authenticate(HttpContext http)
     {
         var request = http.Request;
         var credential = CredentialOf(http);
-        if (request.Headers.Authorization.Count > 0) return guard.Enter(credential);
-        if (credential.IsNone) return guard.Enter(default, http.Connection.ClientCertificate);
-        return HttpRights.IsRead(request.Method) || IsOwnPage(request, origins)
-            ? guard.Enter(credential)
+        var usesCookie = request.Headers.Authorization.Count == 0 && !credential.IsNone;
+        return !usesCookie || HttpRights.IsRead(request.Method) || IsOwnPage(request, origins)
+            ? guard.Enter(credential, http.Connection)
             : new(null, ForeignPage(origins));
     }
 

@@ -11,12 +11,15 @@ sealed class SessionHandler(bool isAsked)
     public const string Path = "/v1/session";
 
     /// <summary>Describes the caller, which is null on a node that requires no tokens.</summary>
-    public ValueTask GetAsync(HttpContext http, Caller? caller) =>
-        JsonResponse.WriteAsync(http, StatusCodes.Status200OK, (isAsked, caller), static (json, state) => Write(json, state.isAsked, state.caller));
+    public ValueTask GetAsync(HttpContext http, Caller? caller) => JsonResponse.WriteAsync(
+        http,
+        StatusCodes.Status200OK,
+        caller is { IsAnonymous: true } ? (isAsked: false, caller: null) : (isAsked, caller),
+        static (json, state) => Write(json, state.isAsked, state.caller));
 
     public ValueTask SignInAsync(HttpContext http, Caller? caller)
     {
-        if (!isAsked) return RejectAsync(http, "sign-in is not required, because Tokens is false on this node");
+        if (!isAsked) return RejectAsync(http, "sign-in is not required, because this node requires no tokens");
         if (Credential.TokenIn(http.Request.Headers.Authorization.ToString()) is not { } token)
             return RejectAsync(http, "to sign in, send the token in a header: Authorization: Bearer …");
         SessionCookie.Write(http, token, PublicAddress.IsHttps(http.Request));

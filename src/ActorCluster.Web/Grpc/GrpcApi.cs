@@ -193,16 +193,15 @@ public sealed partial class GrpcApi
     async ValueTask<Caller?> EnterAsync(IMessage request, ServerCallContext context)
     {
         var http = context.GetHttpContext();
-        if (_guard is null)
-        {
-            // A browser sends Origin with every gRPC-Web call, so other clients may use any host name.
-            var reason = http.Request.Headers.Origin.Count > 0 ? _origins.Check(http) : null;
-            return reason is null ? null : throw GrpcErrors.Of(Failures.NotExecuted(ErrorCode.Refused, reason));
-        }
+
+        // A browser sends Origin with every gRPC-Web call, so other clients may use any host name.
+        if (_guard is null or { IsInsecure: true } && http.Request.Headers.Origin.Count > 0 && _origins.Check(http) is { } reason)
+            throw GrpcErrors.Of(Failures.NotExecuted(ErrorCode.Refused, reason));
+        if (_guard is null) return null;
 
         var credential = Credential.OfHeader(http.Request.Headers.Authorization);
         await _guard.PrepareAsync(credential).ConfigureAwait(false);
-        var admission = _guard.Enter(credential, http.Connection.ClientCertificate);
+        var admission = _guard.Enter(credential, http.Connection);
         http.Features.Set(admission.Caller);
         return admission.Refusal(GrpcRights.Of(request)) is { } refusal ? throw GrpcErrors.Of(refusal) : admission.Caller;
     }

@@ -68,7 +68,7 @@ public sealed partial class OlderServer(
         var role = isRead ? AccessRole.Reader : AccessRole.Writer;
         var credential = Credential.OfHeader(http.Request.Headers.Authorization);
         await guard.PrepareAsync(credential);
-        return guard.Enter(credential, http.Connection.ClientCertificate).Refusal(new(role, AccessScope.Everything));
+        return guard.Enter(credential, http.Connection).Refusal(new(role, AccessScope.Everything));
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Method} {Path} {Status} {Milliseconds:0.0} ms")]

@@ -106,7 +106,7 @@ sealed partial class ApplicationService(
 
     async ValueTask<ApplicationReply> CheckReaderAsync(string token) => node.Links.Handlers.Clients is { } clients
         ? new ApplicationReply { Failure = await clients.CheckReaderAsync(token).ConfigureAwait(false) }
-        : Reject(ErrorCode.Refused, $"node {node.Name} cannot check the token, because it runs without Tokens");
+        : Reject(ErrorCode.Refused, $"node {node.Name} cannot check the token, because it requires none");
 
     async ValueTask<ApplicationReply> AttachAsync(LinkPeer from, Heartbeat heartbeat)
     {

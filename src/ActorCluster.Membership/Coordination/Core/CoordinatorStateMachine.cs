@@ -327,6 +327,7 @@ public sealed class CoordinatorStateMachine : IStateMachine
             Capability = Capabilities.Of(_records.Values, View.Capability),
             Removal = RemovalPolicies.Agreed(_records.Values, View.Removal),
         };
+        view.IsClosed = AccessModes.IsClosed(_records.Values, view.Capability, View.IsClosed);
         if (view.Capability > _supportedCapability) throw new InvalidDataException(TooNew(view.Capability));
         view.Members.Add(_records.Values);
         view.CoordinatorVoters.Add(_voters);

@@ -162,6 +162,9 @@ public static class Capabilities
     /// <summary>The level from which a partition remembers that an operator has chosen its leader.</summary>
     internal const uint OrderedLeaders = 11;
 
+    /// <summary>The level from which a cluster commits that it requires tokens, and its members no longer send their secret.</summary>
+    internal const uint ClosedClusters = 11;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

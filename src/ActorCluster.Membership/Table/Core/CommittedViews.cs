@@ -28,6 +28,7 @@ public static class CommittedViews
             Capability = view.Capability,
             Removal = view.Removal,
             Archive = view.Archive,
+            IsClosed = view.IsClosed,
         };
         foreach (var record in view.Members)
             if (record.View > fromView) delta.Members.Add(record);

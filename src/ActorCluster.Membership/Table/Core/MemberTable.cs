@@ -78,6 +78,7 @@ public sealed partial class MemberTable(NodeUid self)
         _committed.Access)
     {
         Archive = _committed.Archive,
+        IsClosed = _committed.IsClosed,
         Applications = _committed.Applications,
     };
 
@@ -133,6 +134,7 @@ public sealed partial class MemberTable(NodeUid self)
             Capability = delta.Capability,
             Removal = delta.Removal,
             Archive = delta.Archive,
+            IsClosed = delta.IsClosed,
             Applications = delta.ApplicationsView > 0 || delta.Full ? delta.Applications : _committed.Applications,
             ApplicationsView = delta.ApplicationsView > 0 || delta.Full ? delta.ApplicationsView : _committed.ApplicationsView,
         });
@@ -160,6 +162,7 @@ public sealed partial class MemberTable(NodeUid self)
             Capability = view.Capability,
             Removal = view.Removal,
             Archive = view.Archive,
+            IsClosed = view.IsClosed,
             Applications = view.Applications,
             ApplicationsView = view.ApplicationsView,
         });

@@ -32,6 +32,9 @@ public sealed record MembershipSnapshot(
     /// <summary>Gets the builds that application nodes run or have recently run, or null if there has never been one.</summary>
     public ApplicationBuilds? Applications { get; init; }
 
+    /// <summary>Gets whether every member requires tokens, whatever its own settings say.</summary>
+    internal bool IsClosed { get; init; }
+
     /// <summary>Creates a snapshot without members, for a node that does not know its cluster yet.</summary>
     public static MembershipSnapshot Empty(NodeUid self) =>
         new(self, "", 0, ImmutableSortedDictionary<NodeUid, Member>.Empty, [], null);

@@ -1,12 +1,8 @@
 using System.Globalization;
-using ActorCluster.Links.Access;
 
-namespace ActorCluster.Access;
+namespace ActorCluster.Links.Access;
 
-/// <summary>
-/// Reads the shared secrets of a cluster without TLS, one per line of a file. A node presents the first secret and accepts any of them, which allows
-/// rotation.
-/// </summary>
+/// <summary>Reads the secrets of a cluster, one per line of a file. A node uses the first and accepts all, which allows rotation.</summary>
 static class ClusterSecret
 {
     const int MinLength = 32;
@@ -15,6 +11,8 @@ static class ClusterSecret
     public static readonly string Allowed = string.Create(
         CultureInfo.InvariantCulture,
         $"a file with a secret of {MinLength} to {Credential.MaxLength} characters that all nodes share, such as the output of openssl rand -hex 32");
+
+    public static bool IsValid(string secret) => secret.Length is >= MinLength and <= Credential.MaxLength && secret.All(c => c is > ' ' and <= '~');
 
     /// <param name="path">The path of the file.</param>
     /// <param name="problem">What is wrong with the file, or null if it is valid. It never contains a secret.</param>
@@ -32,8 +30,7 @@ static class ClusterSecret
             return [];
         }
 
-        if (lines.Length > 0 && lines.All(line => line.Length is >= MinLength and <= Credential.MaxLength && line.All(c => c is > ' ' and <= '~')))
-            return lines;
+        if (lines.Length > 0 && lines.All(IsValid)) return lines;
         problem = lines.Length == 0 ? "the file is empty" : "a line of the file is not a valid secret";
         return [];
     }

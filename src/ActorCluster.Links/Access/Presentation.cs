@@ -1,0 +1,36 @@
+using ActorCluster.Protocol.Access;
+using Proto.Remote.GrpcNet;
+
+namespace ActorCluster.Links.Access;
+
+/// <summary>How a caller without certificate files connects, which follows from what it was given as its token.</summary>
+/// <param name="Token">The token to send, which is never the cluster's secret.</param>
+/// <param name="Tls">The TLS that verifies a node before the token is sent, or null if the token names no authority.</param>
+sealed record Presentation(string? Token, TlsOptions? Tls)
+{
+    /// <param name="given">A token, the cluster's secret, or null.</param>
+    public static Presentation Of(string? given)
+    {
+        given = given?.Trim();
+        if (string.IsNullOrEmpty(given)) return new(null, null);
+        if (!IsSecret(given)) return new(given, Credential.AuthorityIn(given) is { } fingerprint ? Verifying(fingerprint) : null);
+        var authority = new SecretAuthority(given);
+        var certificate = authority.Sign("operator", hosts: []);
+        return new(SecretTokens.Of(given, AccessRole.Operator), Verifying(authority.Fingerprint) with { Certificate = () => certificate });
+    }
+
+    public override string ToString() => nameof(Presentation);
+
+    static bool IsSecret(string text) =>
+        ClusterSecret.IsValid(text) && !text.StartsWith(Credential.Prefix, StringComparison.Ordinal) && Credential.Of(text).Issued is null;
+
+    /// <summary>A damaged fingerprint matches no authority, so such a token is not sent either.</summary>
+    static TlsOptions Verifying(string fingerprint) => new()
+    {
+        AuthorityFingerprint = fingerprint,
+        TrustedAuthorities = static () => [],
+        PeerName = fingerprint.Length == SecretAuthority.FingerprintLength && fingerprint.All(char.IsAsciiHexDigitLower)
+            ? SecretAuthority.ServerNameOf(fingerprint)
+            : SecretAuthority.MemberName,
+    };
+}
