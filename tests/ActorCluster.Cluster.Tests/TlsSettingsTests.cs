@@ -33,7 +33,7 @@ public sealed class TlsSettingsTests : IDisposable
         (_options.TlsCertificate, _options.TlsAuthority) = (null, "");
         Assert.Empty(ActorClusterOptionsValidator.Check(_options));
         _options.HttpTls = HttpTls.On;
-        AssertProblem("HttpTls (--http-tls) is \"on\"; expected off, unless TlsCertificate");
+        AssertProblem("HttpTls (--http-tls) is \"on\"; expected off, unless ClusterSecret is set, or TlsCertificate");
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class DashboardAccessibilityTests(SharedClusters clusters, LocalBr
     public async Task Every_view_of_an_operator_is_accessible()
     {
         await using var node = await NodeWithTokens.StartAsync();
-        await using var client = await ActorClusterClient.ConnectAsync([node.Address], new() { RequestTimeout = ProcessCluster.Patience });
+        await using var client = await node.ConnectAsync();
         await client.Kv.PutAsync("greeting", """{"hello":"world"}"""u8.ToArray());
         await client.Grains.CallAsync<CounterValue>("counter", "shown", new CounterAdd { Amount = 4711 });
         await client.Tables.Of("albums", new TableShape<Album>(album => album.Artist)).PutAsync(

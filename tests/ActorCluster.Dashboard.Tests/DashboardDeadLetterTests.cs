@@ -20,7 +20,7 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
     public async Task An_operator_inspects_retries_and_discards_letters_and_a_reader_sees_only_counts()
     {
         await using var node = await StartAsync(tokens: true);
-        await using var client = await ActorClusterClient.ConnectAsync([node.Address], new() { RequestTimeout = ProcessCluster.Patience });
+        await using var client = await node.ConnectAsync();
         await SendAsync(client, Markup, "bob");
         var (reader, me) = (await client.Access.CreateAsync("reader", AccessRole.Reader), await client.Access.CreateAsync("me", AccessRole.Operator));
 
@@ -57,7 +57,7 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
     public async Task Without_tokens_the_dashboard_changes_letters_and_a_page_of_another_origin_does_not()
     {
         await using var node = await StartAsync(tokens: false);
-        await using var client = await ActorClusterClient.ConnectAsync([node.Address], new() { RequestTimeout = ProcessCluster.Patience });
+        await using var client = await node.ConnectAsync();
         await SendAsync(client, "ann");
         var id = Assert.Single((await client.DeadLetters.ListAsync()).Letters).Id;
 

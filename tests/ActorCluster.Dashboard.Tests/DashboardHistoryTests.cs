@@ -15,7 +15,7 @@ public sealed class DashboardHistoryTests(LocalBrowser browser) : IClassFixture<
     public async Task An_idle_topic_reader_is_not_a_slow_call_and_a_failing_timer_is_a_failure()
     {
         await using var node = await StartAsync();
-        await using var client = await ActorClusterClient.ConnectAsync([node.Address], new() { RequestTimeout = ProcessCluster.Patience });
+        await using var client = await node.ConnectAsync();
         using var http = new HttpClient { BaseAddress = node.Dashboard };
         var measured = 0;
         using var listener = new MeterListener();
@@ -40,7 +40,7 @@ public sealed class DashboardHistoryTests(LocalBrowser browser) : IClassFixture<
     public async Task The_page_opens_with_the_last_hour_and_its_failures()
     {
         await using var node = await StartAsync();
-        await using var client = await ActorClusterClient.ConnectAsync([node.Address], new() { RequestTimeout = ProcessCluster.Patience });
+        await using var client = await node.ConnectAsync();
         for (var slot = 0; slot < 120; slot++)
         {
             _time.Skip(TimeSpan.FromSeconds(30));

@@ -13,7 +13,7 @@ public sealed class DashboardTopicTests(LocalBrowser browser) : IClassFixture<Lo
     {
         await using var node = await NodeWithTokens.StartAsync(
             more: options => options.DeadLetterAfter = TimeSpan.FromMilliseconds(50), kinds: kinds => kinds.Add<PickyGrain>(PickyGrain.KindName));
-        await using var first = await ActorClusterClient.ConnectAsync([node.Address], new() { RequestTimeout = ProcessCluster.Patience });
+        await using var first = await node.ConnectAsync();
         var me = await first.Access.CreateAsync("me", AccessRole.Operator);
         await using var client = await ActorClusterClient.ConnectAsync(
             [node.Address], new() { RequestTimeout = ProcessCluster.Patience, Token = me });

@@ -23,7 +23,7 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
                 ShipmentWorkflow.AddTo(kinds.AddWorkflows(() => new Batches()));
                 RentalWorkflow.AddTo(kinds);
             });
-        await using var first = await ActorClusterClient.ConnectAsync([_node.Address], new() { RequestTimeout = WaitTimeout });
+        await using var first = await _node.ConnectAsync();
         var token = await first.Access.CreateAsync("me", AccessRole.Operator);
         _client = await ActorClusterClient.ConnectAsync([_node.Address], new() { RequestTimeout = WaitTimeout, Token = token });
         foreach (var kind in new[] { "workflow-shipment", "workflow-refund" })

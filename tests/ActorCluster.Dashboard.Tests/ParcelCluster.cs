@@ -28,7 +28,7 @@ public sealed class ParcelCluster : IAsyncLifetime
                 (node.RequestTimeout, node.DeadLetterAfter) = (TimeSpan.FromSeconds(30), TimeSpan.FromHours(1));
             },
             kinds: kinds => kinds.Add<ParcelGrain>("parcel"))));
-        Client = await ActorClusterClient.ConnectAsync(seeds, new() { RequestTimeout = ProcessCluster.Patience });
+        Client = await ActorClusterClient.ConnectAsync(seeds, new() { RequestTimeout = ProcessCluster.Patience, Token = TestSecret.Text });
         await Client.Parcel(Hostile).Label(Hostile);
         await Client.Parcel(Hostile).Scan(60);
         await Client.Parcel(Hostile).DeliverLater();

@@ -15,8 +15,8 @@ public sealed class OriginCheckTests
 {
     [Theory]
     [InlineData("127.0.0.1:4050", "localhost:8080", "", false, false)]
-    [InlineData("127.0.0.1:4050", "0.0.0.0:8080", "", true, false)]
-    [InlineData("10.0.0.1:4050", "127.0.0.1:8080", "", true, false)]
+    [InlineData("127.0.0.1:4050", "0.0.0.0:8080", "", false, false)]
+    [InlineData("10.0.0.1:4050", "127.0.0.1:8080", "", false, false)]
     [InlineData("127.0.0.1:4050", "[::1]:8080", "alias.example", true, false)]
     [InlineData("127.0.0.1:4050", "[::1]:8080", "HTTPS://Other.Example:443", false, true)]
     [InlineData("127.0.0.1:4050", "[::1]:8080", "*", true, true)]
@@ -27,6 +27,19 @@ public sealed class OriginCheckTests
         Assert.Equal((host, origin), (Allows("Host", "alias.example:8080"), Allows("Origin", "https://other.example")));
 
         bool Allows(string header, string value) => policy.Check(new DefaultHttpContext { Request = { Headers = { [header] = value } } }) is null;
+    }
+
+    [Theory]
+    [InlineData("store:8080", true)]
+    [InlineData("store.shop.svc", true)]
+    [InlineData("store.shop.svc.cluster.local.:8080", true)]
+    [InlineData("n1.example:8080", true)]
+    [InlineData("store.svc.rebound.example", false)]
+    public void A_node_on_a_network_also_serves_the_names_that_nobody_can_register(string host, bool isServed)
+    {
+        var policy = NodeOrigins.Of(new() { Name = "n1", Listen = "0.0.0.0:4050", Advertise = "n1.example:4050" });
+
+        Assert.Equal(isServed, policy.Check(new DefaultHttpContext { Request = { Headers = { Host = host } } }) is null);
     }
 
     [Fact]

@@ -111,7 +111,9 @@ public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<Loca
     {
         await using var node = await NodeWithTokens.StartAsync();
         var tokenFile = Path.GetTempFileName();
-        await File.WriteAllTextAsync(tokenFile, await CreateOperatorAsync(node));
+
+        // Without its fingerprint, a token does not ask for the nodes' TLS, which the proxy lacks.
+        await File.WriteAllTextAsync(tokenFile, (await CreateOperatorAsync(node)).Split('.')[0]);
         var (grpcPort, httpPort) = (Ports.Take(), Ports.Take());
         await using var grpc = await StartAsync(node, grpcPort, "http2", Documented("location / {\n    grpc_pass"));
         await using var http = await StartAsync(node, httpPort, "", Setups[0].Locations);
@@ -132,7 +134,7 @@ public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<Loca
 
     static async Task<string> CreateOperatorAsync(NodeWithTokens node)
     {
-        await using var client = await ActorClusterClient.ConnectAsync([node.Address], new() { RequestTimeout = ProcessCluster.Patience });
+        await using var client = await node.ConnectAsync();
         return await client.Access.CreateAsync("me", AccessRole.Operator);
     }
 

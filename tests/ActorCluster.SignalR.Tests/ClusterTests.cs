@@ -38,11 +38,11 @@ public sealed class ClusterTests : IDisposable
     [Fact]
     public async Task A_web_server_needs_a_token_for_the_kind_signalr()
     {
-        await File.WriteAllTextAsync(_secret, new string('s', 40));
+        await File.WriteAllTextAsync(_secret, TestSecret.Text);
         await using var node = await HubServer.StartAsync(services => TwoServers.AddNode(services, _address)
             .Configure<ActorClusterOptions>(options => (options.Tokens, options.ClusterSecret) = (true, _secret)));
         await node.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(Soon);
-        await using var first = await ActorClusterClient.ConnectAsync([_address], OptionsWith(token: null));
+        await using var first = await ActorClusterClient.ConnectAsync([_address], OptionsWith(TestSecret.Text));
         var token = await first.Access.CreateAsync("operator", AccessRole.Operator);
         await using var admin = await ActorClusterClient.ConnectAsync([_address], OptionsWith(token));
         await using var allowed = await StartForKindAsync("signalr");

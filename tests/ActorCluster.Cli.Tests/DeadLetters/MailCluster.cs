@@ -37,11 +37,11 @@ public sealed class MailCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await File.WriteAllTextAsync(_secret, new string('s', 40));
+        await File.WriteAllTextAsync(_secret, TestSecret.Text);
         _hosts.AddRange(Enumerable.Range(0, 2).Select(Build));
         await Task.WhenAll(_hosts.Select(host => host.StartAsync()));
         await Task.WhenAll(_hosts.Select(host => host.Services.GetRequiredService<ClusterNode>().Joined)).WaitAsync(Timeout);
-        await using var first = await ActorClusterClient.ConnectAsync(Addresses, new() { RequestTimeout = Timeout });
+        await using var first = await ActorClusterClient.ConnectAsync(Addresses, new() { RequestTimeout = Timeout, Token = TestSecret.Text });
         _tokens["operator"] = await first.Access.CreateAsync("operator", AccessRole.Operator);
         await using var client = await ActorClusterClient.ConnectAsync(Addresses, new() { RequestTimeout = Timeout, Token = _tokens["operator"] });
         _tokens["reader"] = await client.Access.CreateAsync("reader", AccessRole.Reader);

@@ -30,9 +30,9 @@ public sealed class MixedCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await File.WriteAllTextAsync(Secret, new string('s', 40));
+        await File.WriteAllTextAsync(Secret, TestSecret.Text);
         await Task.WhenAll(StartAsync(0, "shop", "1.0"), StartAsync(1, "shop", "2.0"), StartAsync(2, "depot", "1.0"));
-        await using var first = await ActorClusterClient.ConnectAsync(Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var first = await ActorClusterClient.ConnectAsync(Addresses, new() { RequestTimeout = WaitTimeout, Token = TestSecret.Text });
         Tokens["operator"] = await first.Access.CreateAsync("operator", AccessRole.Operator);
         Client = await ActorClusterClient.ConnectAsync(Addresses, new() { RequestTimeout = WaitTimeout, Token = Tokens["operator"] });
         Tokens["reader"] = await Client.Access.CreateAsync("reader", AccessRole.Reader);

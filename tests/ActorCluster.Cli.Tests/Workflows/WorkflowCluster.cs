@@ -27,9 +27,9 @@ public class WorkflowCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await File.WriteAllTextAsync(_secret, new string('s', 40));
+        await File.WriteAllTextAsync(_secret, TestSecret.Text);
         _hosts = await Task.WhenAll(StartAsync(0, null), StartAsync(1, AddWorkflows));
-        await using var first = await ActorClusterClient.ConnectAsync([Address], new() { RequestTimeout = WaitTimeout });
+        await using var first = await ActorClusterClient.ConnectAsync([Address], new() { RequestTimeout = WaitTimeout, Token = TestSecret.Text });
         var token = await first.Access.CreateAsync("operator", AccessRole.Operator);
         Client = await ActorClusterClient.ConnectAsync([Address], new() { RequestTimeout = WaitTimeout, Token = token });
         Tokens["reader"] = await Client.Access.CreateAsync("reader", AccessRole.Reader);

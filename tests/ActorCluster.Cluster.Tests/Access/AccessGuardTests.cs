@@ -20,7 +20,7 @@ public sealed class AccessGuardTests : IDisposable
     public AccessGuardTests()
     {
         _time.Advance(DateTimeOffset.FromUnixTimeMilliseconds(Now) - DateTimeOffset.MinValue);
-        _guard = new AccessGuard([Credential.Of("the secret of this cluster")], _ => false, _time);
+        _guard = new AccessGuard(["the secret of this cluster"], _ => false, _time);
     }
 
     public void Dispose() => _guard.Dispose();
@@ -59,16 +59,29 @@ public sealed class AccessGuardTests : IDisposable
     }
 
     [Fact]
-    public void A_loopback_caller_may_create_the_first_operator_token()
+    public void A_local_caller_needs_a_token_also_after_the_last_operator_token_has_expired()
     {
-        _guard.Learn(new AccessList { Tokens = { Token("a", AccessRole.Writer) } });
-        Assert.Equal(AccessRole.Operator, _guard.Enter(default, null, Here).Caller?.Role);
-        Assert.NotNull(_guard.Enter(default, null, Elsewhere).Failure);
-        Assert.NotNull(_guard.Enter(default).Failure); // not allowed on the cluster port
+        _guard.Learn(null);
+        Assert.Equal(ErrorCode.UnknownCaller, _guard.Enter(default, null, Here).Failure?.Code);
         _guard.Learn(new AccessList { Tokens = { Token("a", AccessRole.Operator, token => token.ExpiresMs = Now + 1000) } });
-        Assert.NotNull(_guard.Enter(default, null, Here).Failure);
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.NotNull(_guard.Enter(default, null, Here).Caller); // the recovery path after the last operator token expires
+        Assert.Equal(ErrorCode.UnknownCaller, _guard.Enter(default, null, Here).Failure?.Code);
+    }
+
+    [Fact]
+    public void An_insecure_node_lists_the_callers_that_closing_it_would_lock_out()
+    {
+        using var guard = new AccessGuard([], _ => false, _time) { IsInsecure = true };
+        Assert.Equal(ErrorCode.NotAMember, guard.Enter(default, null, Here).Failure?.Code); // Its cluster may be closed.
+        guard.Learn(new AccessList { Tokens = { Token("a", AccessRole.Reader) } });
+        Assert.Equal(AccessRole.Reader, guard.Enter(Credential.Of("a"), null, Here).Caller?.Role);
+        Assert.Equal(AccessRole.Operator, guard.Enter(Credential.Of("revoked"), null, Elsewhere).Caller?.Role);
+        Assert.Equal(["192.0.2.7"], guard.Anonymous.Recent());
+
+        _time.Advance(AnonymousCallers.Memory + TimeSpan.FromSeconds(1));
+        Assert.Empty(guard.Anonymous.Recent());
+        guard.IsClosed = true;
+        Assert.Equal(ErrorCode.UnknownCaller, guard.Enter(default, null, Here).Failure?.Code);
     }
 
     [Fact]

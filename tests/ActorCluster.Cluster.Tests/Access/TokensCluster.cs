@@ -27,7 +27,7 @@ public sealed class TokensCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await File.WriteAllTextAsync(_secret, new string('s', 40));
+        await File.WriteAllTextAsync(_secret, TestSecret.Text);
         _cluster = await InProcessCluster.StartAsync(2, kinds => kinds.Add<BoardGrain>("board").Add<Typed.PipeGrain<int>>("pipe-int32"), o =>
         {
             (o.DataDirectory, o.DynamoDb) = (ActorClusterOptions.InMemory, "127.0.0.1:0");
@@ -47,8 +47,7 @@ public sealed class TokensCluster : IAsyncLifetime
             await _http[^1].StartAsync(default);
         }
 
-        // Until an operator token exists, a local client may create it without a token.
-        await using var first = await ConnectAsync(0, null);
+        await using var first = await ConnectAsync(0, TestSecret.Text);
         _tokens["operator"] = await first.Access.CreateAsync("operator", AccessRole.Operator);
         await using var me = await ConnectAsync(1, "operator");
         foreach (var role in Roles[..2]) await CreateAsync(me, role, Enum.Parse<AccessRole>(role, ignoreCase: true));

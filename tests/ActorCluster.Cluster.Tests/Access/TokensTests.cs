@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Links;
@@ -216,7 +217,7 @@ public sealed class TokensTests(TokensCluster cluster)
         links.IntroduceAs("127.0.0.1:1", "impostor");
         var (outcome, _, why) = await links.AskAsync(address, new LinkMessage { GetRoutes = new GetRoutes() }, TimeSpan.FromSeconds(30), Soon);
         Assert.Equal(LinkOutcome.NotSent, outcome);
-        Assert.Contains("it does not have the cluster's secret", why, StringComparison.Ordinal);
+        Assert.Contains("it has not proved with TLS that it has the cluster's secret", why, StringComparison.Ordinal);
 
         var system = new ActorSystem().WithRemote(
             RemoteConfig.BindToLocalhost().WithConnections().WithProtoMessages(OutcomeReflection.Descriptor, AdminReflection.Descriptor));
@@ -227,23 +228,17 @@ public sealed class TokensTests(TokensCluster cluster)
         await system.DisposeAsync();
     }
 
-    /// <summary>A reply goes to whatever address the sender claims, so it must not carry the secret.</summary>
+    /// <summary>A reply goes to whatever address the sender claims, so the node must verify that peer.</summary>
     [Fact]
-    public async Task The_clusters_secret_is_shown_to_nodes_only()
+    public async Task A_node_calls_only_with_TLS()
     {
-        var shown = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var stranger = new ActorSystem().WithRemote(RemoteConfig.BindToLocalhost().WithConnections().WithConnectionFilter(caller =>
-        {
-            shown.TrySetResult(caller.Headers.GetValue("authorization") ?? "");
-            return false;
-        }));
-        await stranger.Remote().StartAsync();
+        using var stranger = new TcpListener(IPAddress.Loopback, 0);
+        stranger.Start();
         await using var reader = await cluster.ConnectAsync(0, "reader");
-        var question = new Proto.MessageEnvelope(new GetMembers(), PID.FromAddress(stranger.Address, "anybody"));
+        var question = new Proto.MessageEnvelope(new GetMembers(), PID.FromAddress(stranger.LocalEndpoint.ToString()!, "anybody"));
         reader.System.Root.Send(PID.FromAddress(cluster.Nodes[0].System.Address, "admin"), question);
-        Assert.Equal("", await shown.Task.WaitAsync(Soon));
-        await stranger.Remote().ShutdownAsync();
-        await stranger.DisposeAsync();
+        using var caller = await stranger.AcceptTcpClientAsync(Soon);
+        Assert.Equal(22, caller.GetStream().ReadByte()); // the first byte of a handshake
 
         var other = PID.FromAddress(cluster.Nodes[1].System.Address, "admin");
         Assert.Equal(2, (await cluster.Nodes[0].System.Root.RequestAsync<Members>(other, new GetMembers(), Soon)).Members_.Count);

@@ -9,7 +9,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 public sealed class TokensWithTlsTests
 {
     [Fact]
-    public async Task A_node_certificate_restores_access_when_the_operator_token_is_lost()
+    public async Task A_node_certificate_creates_the_first_token_and_a_client_certificate_does_not()
     {
         using var certificates = new NodeCertificates();
         var folder = Directory.CreateTempSubdirectory("actorcluster-clients-");
@@ -20,10 +20,9 @@ public sealed class TokensWithTlsTests
         using var signed = certificates.Authority.SignForClientsOnly("app");
         var ofClient = certificates.Authority.Write(Path.Combine(folder.FullName, "app"), signed);
 
-        await using (var first = await ConnectAsync(ofClient)) await first.Access.CreateAsync("lost", AccessRole.Operator);
         Assert.Equal(ErrorCode.UnknownCaller, (await Assert.ThrowsAsync<NotExecutedException>(() => ConnectAsync(ofClient))).Code);
         await using var back = await ConnectAsync(ofNode!);
-        await back.Access.RevokeAsync("lost");
+        Assert.DoesNotContain('.', await back.Access.CreateAsync("first", AccessRole.Operator));
         Assert.Equal("a node's certificate", (await back.Access.AuditAsync())[^1].By);
         folder.Delete(recursive: true);
 

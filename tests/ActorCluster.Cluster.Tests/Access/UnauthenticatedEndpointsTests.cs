@@ -1,9 +1,8 @@
 using ActorCluster.Access;
-using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Cluster.Tests.Access;
 
-/// <summary>A node warns at startup about its unauthenticated endpoints.</summary>
+/// <summary>A node with an unauthenticated endpoint beyond loopback does not start.</summary>
 public sealed class UnauthenticatedEndpointsTests
 {
     [Theory]
@@ -37,55 +36,27 @@ public sealed class UnauthenticatedEndpointsTests
         Assert.Empty(UnauthenticatedEndpoints.Of(options));
     }
 
-    [Fact]
-    public async Task A_node_that_listens_beyond_loopback_warns_before_it_is_reachable()
+    [Theory]
+    [InlineData(true, "ClusterSecret (--cluster-secret) is missing", "actorctl secret keys")]
+    [InlineData(false, "ApplicationTokenFile (--application-token-file) is missing", "--role application")]
+    public void A_node_that_listens_beyond_loopback_needs_a_credential_or_Insecure(bool storage, string problem, string remedy)
     {
-        var said = new Warnings();
-        using var loggers = LoggerFactory.Create(builder => builder.AddProvider(said));
-        await using var node = new ClusterNode(
-            new()
-            {
-                Name = "n1",
-                Listen = "0.0.0.0:0",
-                Advertise = "127.0.0.1:1",
-                Seeds = ["127.0.0.1:1"],
-                Expect = 1,
-                DataDirectory = ActorClusterOptions.InMemory
-            },
-            new() { Loggers = loggers });
-        var start = node.StartAsync();
-        Assert.Contains(said.All, line =>
-            line.StartsWith(
-                "n1 allows any caller that can reach 0.0.0.0:0 to read and change all data. Require tokens (--tokens true)",
-                StringComparison.Ordinal));
-        await start;
-    }
-
-    sealed class Warnings : ILoggerProvider, ILogger
-    {
-        readonly List<string> _all = [];
-
-        public IReadOnlyList<string> All
+        var options = new ActorClusterOptions
         {
-            get
-            {
-                lock (_all) return [.. _all];
-            }
-        }
+            Name = "n1",
+            Storage = storage,
+            Listen = "127.0.0.1:1",
+            Http = "0.0.0.0:2",
+            Seeds = ["127.0.0.1:1"],
+            Expect = 1,
+            DataDirectory = ActorClusterOptions.InMemory,
+        };
+        var message = Assert.Throws<ActorClusterOptionsException>(() => new ClusterNode(options, new())).Message;
+        Assert.All([problem, remedy, "0.0.0.0:2", "Insecure=true"], part => Assert.Contains(part, message, StringComparison.Ordinal));
 
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            lock (_all) if (logLevel == LogLevel.Warning) _all.Add(formatter(state, exception));
-        }
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
-
-        public void Dispose()
-        {
-        }
+        options.Insecure = true;
+        Assert.Empty(ActorClusterOptionsValidator.Check(options));
+        options.Tokens = true;
+        Assert.Contains(ActorClusterOptionsValidator.Check(options), wrong => wrong.Field == nameof(options.Insecure));
     }
 }

@@ -105,12 +105,12 @@ public sealed class ConnectionTests : IDisposable
     }
 
     static async Task<ActorClusterClient> ConnectAsOperatorAsync(SplitCluster cluster) =>
-        await cluster.ConnectAsync(await (await cluster.ConnectAsync()).Access.CreateAsync("operator", AccessRole.Operator));
+        await cluster.ConnectAsync(TestSecret.Text);
 
     async Task<SplitCluster> StartWithTokensAsync()
     {
         var secret = Path.Combine(_directory, "secret");
-        await File.WriteAllTextAsync(secret, new string('s', 40));
+        await File.WriteAllTextAsync(secret, TestSecret.Text);
         return await SplitCluster.StartAsync(configure: options => (options.Tokens, options.ClusterSecret) = (true, secret));
     }
 }

@@ -17,10 +17,10 @@ public sealed class TrustTests
     public async Task OnlyATokenOfTheRoleAttaches_AndOnlyWithItsKinds()
     {
         var secret = Path.GetTempFileName();
-        await File.WriteAllTextAsync(secret, new string('s', 40));
+        await File.WriteAllTextAsync(secret, TestSecret.Text);
         await using var cluster = await SplitCluster.StartAsync(configure: o => (o.Tokens, o.ClusterSecret) = (true, secret));
         File.Delete(secret);
-        var admin = await cluster.ConnectAsync(await (await cluster.ConnectAsync()).Access.CreateAsync("operator", AccessRole.Operator));
+        var admin = await cluster.ConnectAsync(TestSecret.Text);
         var writer = await admin.Access.CreateAsync("writer", AccessRole.Writer);
         var tallies = await admin.Access.CreateAsync("tallies", AccessRole.Application, new AccessLimits { Kinds = { "tally" } });
         var shop = await admin.Access.CreateAsync("shop", AccessRole.Application);

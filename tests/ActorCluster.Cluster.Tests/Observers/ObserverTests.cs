@@ -134,10 +134,10 @@ public sealed class ObserverTests(PushCluster shared) : IClassFixture<PushCluste
     public async Task A_token_receives_only_from_its_kinds_and_only_until_it_is_revoked()
     {
         var secret = Path.GetTempFileName();
-        await File.WriteAllTextAsync(secret, new string('s', 40));
+        await File.WriteAllTextAsync(secret, TestSecret.Text);
         await using var cluster = await StartAsync(1, options => (options.Tokens, options.ClusterSecret) = (true, secret));
         using var reports = new Reports();
-        await using var first = await ConnectAsync(null);
+        await using var first = await ConnectAsync(TestSecret.Text);
         await using var admin = await ConnectAsync(await first.Access.CreateAsync("operator", AccessRole.Operator));
         await using var limited = await ConnectAsync(await admin.Access.CreateAsync("limited", AccessRole.Writer, new() { Kinds = { "bulletin" } }));
         var reader = new BulletinReader();

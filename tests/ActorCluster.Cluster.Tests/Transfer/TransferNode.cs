@@ -28,7 +28,7 @@ public sealed class TransferNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await File.WriteAllTextAsync(PathOf("secret"), new string('s', 40));
+        await File.WriteAllTextAsync(PathOf("secret"), TestSecret.Text);
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddActorCluster(
             node =>
@@ -40,7 +40,8 @@ public sealed class TransferNode : IAsyncLifetime
             AddKinds);
         await (_host = builder.Build()).StartAsync();
         await _host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(WaitTimeout);
-        await using var first = await ActorClusterClient.ConnectAsync([_addresses[0]], new() { RequestTimeout = WaitTimeout });
+        await using var first = await ActorClusterClient.ConnectAsync(
+            [_addresses[0]], new() { RequestTimeout = WaitTimeout, Token = TestSecret.Text });
         _tokens["operator"] = await first.Access.CreateAsync("operator", AccessRole.Operator);
         Client = await ActorClusterClient.ConnectAsync([_addresses[0]], new() { RequestTimeout = WaitTimeout, Token = _tokens["operator"] });
         _tokens["limited"] = await Client.Access.CreateAsync("limited", AccessRole.Writer, new AccessLimits { Kinds = { "shelf" } });

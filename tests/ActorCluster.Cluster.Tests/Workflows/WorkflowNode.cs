@@ -45,7 +45,7 @@ sealed class WorkflowNode : IAsyncDisposable
 
     async Task JoinAsync(Action<GrainKinds>? addKinds)
     {
-        await File.WriteAllTextAsync(_secret, new string('s', 40));
+        await File.WriteAllTextAsync(_secret, TestSecret.Text);
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddActorCluster(
             node =>
@@ -65,7 +65,8 @@ sealed class WorkflowNode : IAsyncDisposable
         await _host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(WaitTimeout);
         _http.BaseAddress = new Uri($"http://{_addresses[1]}");
 
-        await using var first = await ActorClusterClient.ConnectAsync([_addresses[0]], new() { RequestTimeout = WaitTimeout });
+        await using var first = await ActorClusterClient.ConnectAsync(
+            [_addresses[0]], new() { RequestTimeout = WaitTimeout, Token = TestSecret.Text });
         _tokens[AccessRole.Operator] = await first.Access.CreateAsync("operator", AccessRole.Operator);
         await using var client = await ConnectAsync(AccessRole.Operator);
         _tokens[AccessRole.Writer] = await client.Access.CreateAsync("writer", AccessRole.Writer);

@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -9,11 +10,12 @@ sealed class NodeWithTokens : IAsyncDisposable
 {
     readonly string _secret = Path.GetTempFileName();
     readonly IHost _host;
+    bool _hasTokens;
 
     NodeWithTokens(string http, Action<ActorClusterOptions>? more, Action<GrainKinds>? kinds, TimeProvider? time)
     {
         Dashboard = new Uri($"http://{http}/");
-        File.WriteAllText(_secret, new string('s', 40));
+        File.WriteAllText(_secret, TestSecret.Text);
         var builder = Host.CreateApplicationBuilder();
         if (time is not null) builder.Services.AddSingleton(time);
         builder.Services.AddActorCluster(o =>
@@ -21,6 +23,8 @@ sealed class NodeWithTokens : IAsyncDisposable
             (o.Name, o.Listen, o.Http, o.Seeds, o.Expect, o.Partitions) = ("n1", Address, http, [Address], 1, 1);
             (o.DataDirectory, o.Tokens, o.ClusterSecret) = (ActorClusterOptions.InMemory, true, _secret);
             more?.Invoke(o);
+            _hasTokens = o.Tokens;
+            if (!_hasTokens) o.ClusterSecret = null;
         }, kinds);
         _host = builder.Build();
     }
@@ -30,6 +34,10 @@ sealed class NodeWithTokens : IAsyncDisposable
     public Uri Dashboard { get; }
 
     public ClusterNode Node => _host.Services.GetRequiredService<ClusterNode>();
+
+    /// <summary>Connects an operator's client.</summary>
+    public Task<ActorClusterClient> ConnectAsync() => ActorClusterClient.ConnectAsync(
+        [Address], new() { RequestTimeout = ProcessCluster.Patience, Token = _hasTokens ? TestSecret.Text : null });
 
     public static async Task<NodeWithTokens> StartAsync(
         string? http = null, Action<ActorClusterOptions>? more = null, Action<GrainKinds>? kinds = null, TimeProvider? time = null)

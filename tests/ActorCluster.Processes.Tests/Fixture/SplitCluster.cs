@@ -18,7 +18,7 @@ sealed class SplitCluster : IAsyncDisposable
     /// <summary>The limit for every wait. Eight nodes that start together on a busy machine need minutes.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
-    static readonly string Secret = new('s', 40);
+    const string Secret = TestSecret.Text;
 
     /// <summary>
     /// A busy machine stalls a process for longer than the default timeouts, which causes a correct election. With these settings, only a storage
