@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using ActorCluster.Benchmarks.Load;
 using ActorCluster.Benchmarks.Systems;
@@ -11,7 +10,7 @@ sealed class LoneNode : IDisposable
     static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
     readonly string _secret = Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32));
-    readonly string? _header;
+    readonly bool _hasTokens;
 
     /// <param name="nodeDll">The node assembly.</param>
     /// <param name="directory">The directory for the node's data.</param>
@@ -25,7 +24,7 @@ sealed class LoneNode : IDisposable
             var file = Path.Combine(directory, "secret");
             File.WriteAllText(file, _secret);
             access = ["--tokens", "true", "--cluster-secret", file];
-            _header = $"Authorization: Bearer {_secret}\r\n";
+            _hasTokens = true;
         }
 
         Server = new ServerProcess(
@@ -51,13 +50,13 @@ sealed class LoneNode : IDisposable
             await Task.Delay(TimeSpan.FromMilliseconds(50), limit.Token);
         }
 
-        var token = _header is null ? "" : await MakeTokenAsync(limit.Token);
+        var token = _hasTokens ? await MakeTokenAsync(limit.Token) : null;
         await LoadRun.SendAllAsync(
             [Server.Http],
-            [.. workload.Keys.Select((key, i) => With(token, Workload.Http("PUT", "/v1/kv/" + key, "application/octet-stream", workload.Values[i])))],
+            [.. workload.Keys.Select((key, i) => Workload.Http("PUT", "/v1/kv/" + key, "application/octet-stream", workload.Values[i], token))],
             16,
             ct);
-        return [.. workload.Keys.Select(key => With(token, Workload.Http("GET", "/v1/kv/" + key, "", [])))];
+        return [.. workload.Keys.Select(key => Workload.Http("GET", "/v1/kv/" + key, "", [], token))];
     }
 
     public void Dispose() => Server.Dispose();
@@ -67,10 +66,10 @@ sealed class LoneNode : IDisposable
     {
         using var connection = new HttpConnection(Server.Http);
         await connection.ConnectAsync(ct);
-        var status = await connection.RequestAsync(With(_header!, Workload.Http("PUT", "/v1/tokens/load?role=writer", "", [])), ct);
+        var status = await connection.RequestAsync(Workload.Http("PUT", "/v1/tokens/load?role=writer", "", [], _secret), ct);
         if (status != 200) throw new InvalidOperationException($"no token: {LoadRun.Text(connection)}");
         using var made = JsonDocument.Parse(connection.Body);
-        return $"Authorization: Bearer {made.RootElement.GetProperty("token").GetString()}\r\n";
+        return made.RootElement.GetProperty("token").GetString()!;
     }
 
     async Task<bool> IsReadyAsync(CancellationToken ct)
@@ -85,12 +84,5 @@ sealed class LoneNode : IDisposable
         {
             return false; // still starting
         }
-    }
-
-    /// <summary>Inserts a header after the request line.</summary>
-    static byte[] With(string header, byte[] request)
-    {
-        var line = request.AsSpan().IndexOf((byte)'\n') + 1;
-        return [.. request[..line], .. Encoding.ASCII.GetBytes(header), .. request[line..]];
     }
 }

@@ -31,11 +31,11 @@ sealed class Workload
         return value;
     }
 
-    public static byte[] Http(string method, string path, string contentType, ReadOnlySpan<byte> body)
+    public static byte[] Http(string method, string path, string contentType, ReadOnlySpan<byte> body, string? token = null)
     {
         var head = string.Create(
             CultureInfo.InvariantCulture,
-            $"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+            $"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\n{(token is null ? "" : $"Authorization: Bearer {token}\r\n")}"
             + $"{(body.IsEmpty ? "" : $"Content-Type: {contentType}\r\nContent-Length: {body.Length}\r\n")}\r\n");
         return [.. Encoding.ASCII.GetBytes(head), .. body];
     }

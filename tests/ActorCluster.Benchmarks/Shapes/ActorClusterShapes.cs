@@ -1,8 +1,10 @@
 using System.Net;
+using System.Security.Cryptography;
 using ActorCluster.Benchmarks.Calls;
 using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Client;
+using ActorCluster.Protocol.Access;
 
 namespace ActorCluster.Benchmarks.Shapes;
 
@@ -22,11 +24,15 @@ sealed class ActorClusterShapes : IShapeSystem
         var free = ServerProcess.FreeEndpoints(4 * nodes);
         _usage = free[(2 * nodes)..(3 * nodes)];
         WebEndpoints = free[(3 * nodes)..];
+        var secret = host.HasSecret ? RandomNumberGenerator.GetHexString(64) : null;
+        string[] access = secret is null ? [] : ["--cluster-secret", Path.Combine(Directory.CreateDirectory(directory).FullName, "secret")];
+        if (secret is not null) File.WriteAllText(access[1], secret);
         _system = new ActorClusterSystem(
-            node => host.Arguments(_usage[node], WebEndpoints[node], isMember: node < members),
+            node => [.. host.Arguments(_usage[node], WebEndpoints[node], isMember: node < members), .. access],
             free[..(2 * nodes)], directory, partitions, host.ApplicationNodes)
         {
             AcceptsWarnings = true,
+            Secret = secret,
         };
         foreach (var server in Servers) host.Customers?.LimitMemory(server);
     }
@@ -45,8 +51,14 @@ sealed class ActorClusterShapes : IShapeSystem
     {
         await _system.StartAsync(ct);
         await _system.WaitAllLedAsync(ct);
-        _client = await ActorClusterClient.ConnectAsync(
-            _system.Addresses, new ActorClusterClientOptions { RequestTimeout = TimeSpan.FromMinutes(2) }, ct);
+        var options = new ActorClusterClientOptions { RequestTimeout = TimeSpan.FromMinutes(2) };
+        if (_system.Secret is { } secret)
+        {
+            await using var admin = await ActorClusterClient.ConnectAsync(_system.Addresses, options with { Token = secret }, ct);
+            options = options with { Token = await admin.Access.CreateAsync("load", AccessRole.Writer, ct: ct) };
+        }
+
+        _client = await ActorClusterClient.ConnectAsync(_system.Addresses, options, ct);
     }
 
     /// <summary>Connects a client that waits only as long as the callers on a node do. The caller disposes it.</summary>

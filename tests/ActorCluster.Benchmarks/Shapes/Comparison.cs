@@ -12,6 +12,7 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
     public const string Ours = "ActorCluster";
     public const string LeaseReads = "LeaseReads";
     public const string Disk = "Disk";
+    public const string Secret = "Secret";
     public const string Baseline = "Baseline";
     public const string Peer = "Orleans";
 
@@ -25,9 +26,9 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
 
     public static Option<string> SystemsOption() => new Option<string>("--systems")
     {
-        Description = "systems to measure: actorcluster, orleans, and ActorCluster with LeaseReads (lease-reads) or with grains on disk (disk)",
+        Description = "systems to measure: actorcluster, orleans, and ActorCluster with lease-reads, grains on disk, or a secret (TLS and tokens)",
         DefaultValueFactory = _ => "actorcluster,orleans",
-    }.ListOf(["actorcluster", "orleans", "lease-reads", "disk"]);
+    }.ListOf(["actorcluster", "orleans", "lease-reads", "disk", "secret"]);
 
     public static Option<FileInfo> BaselineOption() => new Option<FileInfo>("--baseline")
     {
@@ -92,6 +93,7 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
 
         if (selected.Contains("lease-reads")) yield return Nodes("lease-reads", host with { Name = LeaseReads, LeaseReads = true });
         if (selected.Contains("disk")) yield return Nodes("disk", host with { Name = Disk, GrainsOnDisk = true });
+        if (selected.Contains("secret")) yield return Nodes("secret", host with { Name = Secret, HasSecret = true });
     }
 
     ActorClusterShapes Nodes(string folder, GrainHostSettings host) => new(Path.Combine(directory, folder), host: host);

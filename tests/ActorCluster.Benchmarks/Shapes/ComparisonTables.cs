@@ -22,7 +22,8 @@ static class ComparisonTables
         var systems = SystemsOf(rows);
         if (systems.Contains(Comparison.Baseline) && systems.Contains(Comparison.Ours))
             yield return Throughput(rows, Comparison.Ours, Comparison.Baseline);
-        if (systems.Contains(Comparison.Disk) && systems.Contains(Comparison.Ours)) yield return Throughput(rows, Comparison.Disk, Comparison.Ours);
+        foreach (var variant in systems.Intersect([Comparison.Disk, Comparison.Secret]))
+            if (systems.Contains(Comparison.Ours)) yield return Throughput(rows, variant, Comparison.Ours);
         var peer = systems.Contains(Comparison.Peer) ? Comparison.Peer : Comparison.Ours;
         if (systems.Contains(Comparison.LeaseReads) && systems.Contains(peer)) yield return Throughput(rows, Comparison.LeaseReads, peer);
     }

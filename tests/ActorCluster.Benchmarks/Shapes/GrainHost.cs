@@ -30,6 +30,7 @@ static class GrainHost
         var usage = new Option<string>("--usage") { Required = true };
         var leaseReads = new Option<bool>("--lease-reads");
         var onDisk = new Option<bool>("--grains-on-disk");
+        var secret = new Option<string?>("--cluster-secret");
         var workflows = new Option<bool>("--workflows");
         var patients = new Option<bool>("--patients");
         var remote = new Option<bool>("--remote");
@@ -38,6 +39,7 @@ static class GrainHost
         var command = new Command(Verb)
         {
             name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, patients, remote, onlyStorage, noStorage,
+            secret,
         };
         var customers = new CustomerHostOptions();
         customers.AddTo(command);
@@ -62,6 +64,7 @@ static class GrainHost
                     node.Expect = parsed.GetValue(expect);
                     node.DataDirectory = parsed.GetValue(data)!;
                     node.Partitions = parsed.GetValue(partitions);
+                    node.ClusterSecret = parsed.GetValue(secret);
                     if (parsed.GetValue(leaseReads)) node.LeaseReads = true;
                     if (parsed.GetValue(onDisk)) node.GrainsOn = StatePlace.Disk;
                 });

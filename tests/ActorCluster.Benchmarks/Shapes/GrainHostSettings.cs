@@ -15,6 +15,9 @@ sealed record GrainHostSettings
 
     public bool GrainsOnDisk { get; init; }
 
+    /// <summary>Gets whether the nodes have a secret, so that all connections use TLS and the client has a token.</summary>
+    public bool HasSecret { get; init; }
+
     public bool HasWorkflows { get; init; }
 
     /// <summary>Gets whether the nodes have the grain and the health check of the <c>availability</c> command.</summary>

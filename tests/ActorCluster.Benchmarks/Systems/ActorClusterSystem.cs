@@ -50,6 +50,9 @@ sealed class ActorClusterSystem : KvSystem
     /// <summary>Gets whether a node that serves requests but reports a warning, such as a slow sync during startup, counts as started.</summary>
     public bool AcceptsWarnings { get; init; }
 
+    /// <summary>Gets the cluster's secret, or null if the nodes require no token.</summary>
+    public string? Secret { get; init; }
+
     public override byte[] Put(string key, byte[] value) => Workload.Http("PUT", "/v1/kv/" + key, "application/octet-stream", value);
 
     public override byte[] Get(string key) => Workload.Http("GET", "/v1/kv/" + key, "", []);
@@ -114,7 +117,7 @@ sealed class ActorClusterSystem : KvSystem
 
     async Task<List<LedPartition>> PartitionsAsync(CancellationToken ct)
     {
-        using var answer = await AskAsync(Servers[0].Http, Workload.Http("GET", "/v1/partitions", "", []), ct);
+        using var answer = await AskAsync(Servers[0].Http, Workload.Http("GET", "/v1/partitions", "", [], Secret), ct);
         return
         [
             .. answer.RootElement.GetProperty("partitions").EnumerateArray()
