@@ -114,14 +114,23 @@ sealed class Scenario
     async Task<string> ResultOfAsync(string id)
     {
         var run = Cluster.Client().Workflow<Scripted>(id);
-        var polls = _seed % 2 == 1;
-        while (polls)
+        try
         {
-            await PauseAsync(2_000);
-            await RetryAsync(async () => polls = (await run.GetInfoAsync()).Status == WorkflowStatus.Running);
-        }
+            var polls = _seed % 2 == 1;
+            while (polls)
+            {
+                await PauseAsync(2_000);
+                await RetryAsync(async () => polls = (await run.GetInfoAsync()).Status == WorkflowStatus.Running);
+            }
 
-        return await run.GetResultAsync();
+            return await run.GetResultAsync();
+        }
+        catch (WorkflowResultException e) when (e.Info is { Status: WorkflowStatus.Paused } && e.Message.Contains("process has crashed"))
+        {
+            // Four kills during one step look like crashes that the step has caused. An operator then resumes the instance.
+            await RetryAsync(() => run.ResumeAsync());
+            return await ResultOfAsync(id);
+        }
     }
 
     async Task CheckAsync(string result)
