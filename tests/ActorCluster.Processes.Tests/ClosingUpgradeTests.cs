@@ -3,6 +3,7 @@ using ActorCluster.Compatibility.Tests.Fixture;
 using ActorCluster.Membership;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Access;
 using ActorCluster.Remoting.Tests.Tls;
 
 namespace ActorCluster.Processes.Tests;
@@ -61,7 +62,7 @@ public sealed class ClosingUpgradeTests : IDisposable
 
         // The release makes a local caller an operator until a token has that role.
         string token;
-        await using (var first = await ConnectAsync(cluster, new())) token = await first.Access.CreateAsync("me", Protocol.Access.AccessRole.Operator);
+        await using (var first = await ConnectAsync(cluster, new())) token = await first.Access.CreateAsync("me", AccessRole.Operator);
         await using var client = await ConnectAsync(cluster, new() { Token = token });
 
         // A node that has lost its directory knows no member, and gets snapshots from the release.
