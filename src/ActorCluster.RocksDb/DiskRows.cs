@@ -129,6 +129,7 @@ public sealed class DiskRows : IDisposable
     /// </summary>
     static (DbOptions Ordinary, DbOptions Scratch) MakeOptions(long cacheBytes)
     {
+        RocksDbLibrary.Require();
         var tables = new BlockBasedTableOptions()
             .SetBlockCache(Cache.CreateLru((ulong)cacheBytes))
             .SetCacheIndexAndFilterBlocks(true)
