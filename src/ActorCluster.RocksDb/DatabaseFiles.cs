@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorCluster.Files;
 using ActorCluster.Raft.Storage;
 using RocksDbSharp;
 
@@ -35,7 +36,7 @@ static class DatabaseFiles
     {
         try
         {
-            return Directory.CreateDirectory(directory).FullName;
+            return PrivateFiles.CreateDirectory(directory).FullName;
         }
         catch (IOException e) when (OsFileSystem.IsDiskFull(e))
         {

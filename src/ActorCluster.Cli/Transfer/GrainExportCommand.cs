@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
+using ActorCluster.Files;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Cli.Transfer;
@@ -76,7 +77,14 @@ sealed class GrainExportCommand
         }
     }
 
-    static FileStream Open(string path, bool resumes) => resumes || new FileInfo(path) is not { Exists: true, Length: > 0 }
-        ? new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None)
-        : throw new IOException($"'{path}' already exists. Delete it, or add --resume to continue an interrupted export.");
+    static FileStream Open(string path, bool resumes)
+    {
+        if (!resumes && new FileInfo(path) is { Exists: true, Length: > 0 })
+            throw new IOException($"'{path}' already exists. Delete it, or add --resume to continue an interrupted export.");
+        var file = new FileStream(PrivateFiles.CreateFile(path), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+
+        // A device such as /dev/null has no length, so its rights are never changed.
+        if (file is { CanSeek: true, Length: > 0 }) PrivateFiles.TryRestrict(path);
+        return file;
+    }
 }

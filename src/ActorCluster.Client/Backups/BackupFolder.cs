@@ -2,14 +2,22 @@ using ActorCluster.Files;
 
 namespace ActorCluster.Client.Backups;
 
-/// <summary>A backup location in a local folder.</summary>
+/// <summary>A backup location in a local folder. Its files get no rights for users other than the owner and the group.</summary>
 public sealed class BackupFolder(string path) : IArchivePlace
 {
+    const string LockName = "lock";
+
+    static readonly string[] Prefixes =
+        [Archive.OwnerName, Archive.PointPrefix, Archive.DataPrefix, ArchivePin.Prefix, BackupClient.ManifestName, "partition-"];
+
+    bool _isRestricted;
+
     /// <summary>Creates a file, and the folder if necessary. Disposing the stream makes the file durable, or throws.</summary>
     public ValueTask<Stream> CreateAsync(string name, CancellationToken ct)
     {
         CreateFolder(new DirectoryInfo(path));
-        return ValueTask.FromResult<Stream>(new SyncedFile(Path.Combine(path, name)));
+        if (!Interlocked.Exchange(ref _isRestricted, true)) PrivateFiles.RestrictExisting(path, IsOfBackup);
+        return ValueTask.FromResult<Stream>(new SyncedFile(PrivateFiles.CreateFile(Path.Combine(path, name))));
     }
 
     /// <summary>Opens a file in the folder for reading.</summary>
@@ -26,7 +34,8 @@ public sealed class BackupFolder(string path) : IArchivePlace
         {
             await using (var file = await CreateAsync(temporary, ct)) await file.WriteAsync(content, ct);
             // On Unix, File.Move checks the destination and renames in two steps.
-            await using var exclusive = new FileStream(Path.Combine(path, "lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            var lockFile = PrivateFiles.CreateFile(Path.Combine(path, LockName));
+            await using var exclusive = new FileStream(lockFile, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
             if (await ExistsAsync(name, ct)) return false;
             File.Move(Path.Combine(path, temporary), Path.Combine(path, name));
             FileSync.SyncDirectory(path);
@@ -58,11 +67,13 @@ public sealed class BackupFolder(string path) : IArchivePlace
 
     public override string ToString() => path;
 
+    static bool IsOfBackup(string name) => name == LockName || Array.Exists(Prefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+
     static void CreateFolder(DirectoryInfo folder)
     {
         if (folder.Exists || folder.Parent is not { } parent) return;
         CreateFolder(parent);
-        folder.Create();
+        PrivateFiles.CreateDirectory(folder.FullName);
         FileSync.TrySyncDirectory(parent.FullName);
     }
 

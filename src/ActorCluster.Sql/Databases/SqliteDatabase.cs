@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Text;
+using ActorCluster.Files;
 using ActorCluster.Sql.Schema;
 using Microsoft.Data.Sqlite;
 
@@ -52,7 +53,7 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
     {
         try
         {
-            _lock = new FileStream($"{path}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            _lock = new FileStream(PrivateFiles.CreateFile($"{path}.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
         }
         catch (IOException e) when (SharingViolations.Contains(e.HResult))
         {
@@ -64,11 +65,16 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
             throw new SqlMirrorException($"the folder {Path.GetDirectoryName(path)} does not exist; create it, or specify another database");
         }
 
+        PrivateFiles.CreateFile(path);
         await connection.OpenAsync(ct);
 
         // A power failure can lose the last points, but never a part of one. The follower then applies them again.
         await ExecuteAsync("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA journal_size_limit = 67108864", [], ct);
         await ExecuteAsync("PRAGMA cache_size = -32768", [], ct);
+
+        // The query creates the side files, which on Windows get the rights of the folder. An earlier release may have created any of them.
+        await QueryAsync("SELECT count(*) FROM sqlite_master", [], ct);
+        foreach (var file in SqliteFiles.All(connection, path)) PrivateFiles.TryRestrict(file);
         return true;
     }
 

@@ -13,12 +13,12 @@ static class SqliteFiles
     const int HasMovedOperation = 20;
 
     /// <summary>Returns the path of such a file of a database that is open for writing, or null.</summary>
-    public static string? FindLost(SqliteConnection connection, string path)
-    {
-        // SQLite resolves symbolic links, and keeps its other files next to the target.
-        var file = connection.DataSource;
-        return HasMoved(connection) ? path : Array.Find([path, $"{path}.lock", $"{file}-wal", $"{file}-shm"], each => !File.Exists(each));
-    }
+    public static string? FindLost(SqliteConnection connection, string path) =>
+        HasMoved(connection) ? path : Array.Find(All(connection, path), each => !File.Exists(each));
+
+    /// <summary>Returns the files of an open database. SQLite resolves symbolic links, and keeps its other files next to the target.</summary>
+    public static string[] All(SqliteConnection connection, string path) =>
+        [path, $"{path}.lock", $"{connection.DataSource}-wal", $"{connection.DataSource}-shm"];
 
     /// <summary>Only the library that has opened the connection may get its handle, and an application can choose another one.</summary>
     static bool HasMoved(SqliteConnection connection) => raw.GetNativeLibraryName() == Library
