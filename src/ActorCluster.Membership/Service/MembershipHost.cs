@@ -86,7 +86,11 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
 
     /// <summary>Opens and locks the data directory.</summary>
     /// <exception cref="StorageException">The directory is in use or corrupt.</exception>
-    public void OpenDirectory() => Identity = NodeIdentityStore.Open(new EssentialFiles(files, _reserve, static _ => true), directory, Chance());
+    public void OpenDirectory()
+    {
+        Identity = NodeIdentityStore.Open(new EssentialFiles(files, _reserve, static _ => true), directory, Chance());
+        if (files.IsOfSystem && DataDirectoryRights.Restrict(directory) is { } path) LogOpenToOthers(name, path);
+    }
 
     public void CloseDirectory()
     {
@@ -206,4 +210,9 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Name}: its disk lost durable data: {Damage}")]
     partial void LogDamaged(string name, LogDamage damage);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Name} cannot remove the rights of other users from {Path}. Make its account the owner, or change the options of the mount")]
+    partial void LogOpenToOthers(string name, string path);
 }

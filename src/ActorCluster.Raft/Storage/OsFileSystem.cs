@@ -30,7 +30,7 @@ public sealed class OsFileSystem : IFileSystem
         if (parent is not null) CreateDirectory(parent);
         try
         {
-            Directory.CreateDirectory(path);
+            PrivateFiles.CreateDirectory(path);
         }
         catch (IOException e) when (IsDiskFull(e))
         {
@@ -71,7 +71,7 @@ public sealed class OsFileSystem : IFileSystem
         if (!OperatingSystem.IsWindows()) return UnixFile.Lock(path);
         try
         {
-            return File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return File.OpenHandle(PrivateFiles.CreateFile(path), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException e) when ((e.HResult & 0xffff) is 0x20 or 0x21)
         {
@@ -160,6 +160,7 @@ public sealed class OsFileSystem : IFileSystem
         {
             try
             {
+                if (mode == FileOpening.Create) PrivateFiles.CreateFile(path);
                 return mode switch
                 {
                     FileOpening.Read => File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete),

@@ -22,7 +22,7 @@ static class UnixFile
     public static IDisposable Lock(string path)
     {
         // open(2) takes the mode as a variadic argument, which P/Invoke cannot pass on every architecture; creat(2) does not.
-        if (!File.Exists(path)) Own(Creat(path, Convert.ToUInt32("666", 8)), "creat", path).Dispose();
+        if (!File.Exists(path)) Own(Creat(path, Convert.ToUInt32("660", 8)), "creat", path).Dispose();
         var handle = OpenExisting(path, ReadWrite);
         int error;
         do error = ErrorOf(Flock(handle, LockExclusiveAtOnce));

@@ -1,4 +1,5 @@
 using System.IO.MemoryMappedFiles;
+using ActorCluster.Files;
 
 namespace ActorCluster.Grains.Execution;
 
@@ -18,7 +19,7 @@ sealed class CrashFile : ICrashRecord, IDisposable
 
         // Every page is written now, because a mapped write to a full disk would end the process.
         if (!File.Exists(path) || File.ReadAllBytes(path) is not { Length: Bytes } content || !content.AsSpan().StartsWith(Header))
-            File.WriteAllBytes(path, [.. Header, .. new byte[Bytes - HeaderBytes]]);
+            File.WriteAllBytes(PrivateFiles.CreateFile(path), [.. Header, .. new byte[Bytes - HeaderBytes]]);
         using var file = MemoryMappedFile.CreateFromFile(path, FileMode.Open);
         _view = file.CreateViewAccessor();
     }
