@@ -132,7 +132,7 @@ public sealed class SqlMirror : IDisposable
                     if (_last.Error is not null) MirrorLog.Recovered(_logger, session.State.Point);
                     _last = new(session.State, IsWaiting: false, Error: null, session.BlockedViews);
                     failures = 0;
-                    await Task.Delay(_pollInterval, _time, ct);
+                    await session.IdleAsync(_pollInterval, ct);
                 }
             }
         }
@@ -162,7 +162,7 @@ public sealed class SqlMirror : IDisposable
             await session.SynchronizeAsync(at, progress, ct);
             while (session.BlockedViews is not null)
             {
-                await Task.Delay(_pollInterval, _time, ct);
+                await session.IdleAsync(_pollInterval, ct);
                 await session.CompleteViewsAsync(ct);
             }
 
@@ -222,6 +222,8 @@ public sealed class SqlMirror : IDisposable
     string Describe(Exception error) => Printable.Of(error switch
     {
         SqlMirrorException or BackupException or TimeoutException => error.Message,
+        DbException { InnerException: AggregateException hosts } =>
+            $"{_address}: no host is suitable: {string.Join("; ", hosts.InnerExceptions.Select(host => host.GetBaseException().Message))}",
         DbException { InnerException: { } cause } => $"{_address}: {error.Message}: {cause.Message}",
         DbException => $"{_address}: {error.Message}",
         OutOfMemoryException => $"the mirror ran out of memory with a heap limit of {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20} MiB; "

@@ -13,7 +13,7 @@ public sealed class SqlMirrorOptions
     public string To { get; set; } = "";
 
     /// <summary>
-    /// Gets or sets a PostgreSQL database instead of <see cref="To"/>, for example with credentials that rotate. The mirror keeps up to two of its
+    /// Gets or sets a PostgreSQL database instead of <see cref="To"/>, for example with credentials that rotate. The mirror keeps one of its
     /// connections open, and does not dispose it.
     /// </summary>
     public NpgsqlDataSource? DataSource { get; set; }

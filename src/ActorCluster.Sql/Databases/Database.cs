@@ -18,6 +18,9 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
     /// <summary>The name of a constraint that marks the mirror's tables. Unlike an ID, it survives a dump and a restore.</summary>
     protected const string Mark = "actorcluster_mirror";
 
+    /// <summary>The longest time for which an idle writer may go without <see cref="KeepLockAsync"/>.</summary>
+    public static readonly TimeSpan KeepLockInterval = TimeSpan.FromSeconds(10);
+
     public abstract SqlTypes Types { get; }
 
     /// <summary>Gets the columns point_time, current_at and lag_seconds of the status view.</summary>
@@ -25,6 +28,8 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
 
     /// <summary>Gets the statement that begins a transaction which writes.</summary>
     public abstract string Begin { get; }
+
+    public bool IsInTransaction { get; private set; }
 
     /// <summary>Gets a query for the name and the table of each index whose name begins with $1.</summary>
     public abstract string ListIndexes { get; }
@@ -35,12 +40,25 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
     /// <summary>Gets a query for the strings of the JSON array in $2.</summary>
     protected abstract string ElementsOfJsonArray { get; }
 
-    /// <summary>Connects, and takes the lock that the only writer holds until it is disposed or its process ends.</summary>
+    /// <summary>Connects, and takes the lock that the only writer holds until it is disposed or loses it.</summary>
     /// <returns>False if another follower has the lock. The database can then still be read.</returns>
     public abstract Task<bool> TryOpenAsync(CancellationToken ct);
 
     /// <summary>Fails if the lock has been lost.</summary>
     public virtual Task KeepLockAsync(CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Begins a transaction. Every write needs one, because only a transaction is certain to have the lock.</summary>
+    public virtual async Task BeginAsync(CancellationToken ct)
+    {
+        // A statement that is canceled may have begun it.
+        IsInTransaction = true;
+        await ExecuteAsync(Begin, [], ct);
+    }
+
+    public virtual Task CommitAsync(CancellationToken ct) => EndAsync("COMMIT", ct);
+
+    /// <summary>Rolls back the current transaction, if there is one.</summary>
+    public Task RollBackAsync(CancellationToken ct) => IsInTransaction ? EndAsync("ROLLBACK", ct) : Task.CompletedTask;
 
     /// <summary>Creates what the database needs in addition to the mirror's tables, in the current transaction.</summary>
     public virtual Task PrepareAsync(CancellationToken ct) => Task.CompletedTask;
@@ -160,5 +178,11 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
         command.CommandText = sql;
         foreach (var (index, value) in values.Index()) command.Parameters.Add(ParameterOf(index + 1, value ?? DBNull.Value));
         return command;
+    }
+
+    async Task EndAsync(string statement, CancellationToken ct)
+    {
+        await ExecuteAsync(statement, [], ct);
+        IsInTransaction = false;
     }
 }

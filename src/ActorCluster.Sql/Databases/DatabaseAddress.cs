@@ -51,7 +51,13 @@ sealed class DatabaseAddress(string description, Func<Database> create)
         return Of(settings, () => new(connection));
     }
 
-    static DatabaseAddress Of(NpgsqlConnectionStringBuilder settings, Func<NpgsqlConnection> connect) => new(
-        $"postgresql://{settings.Host}:{settings.Port}/{settings.Database}",
-        () => new PostgresDatabase(connect(), new PostgresLock(connect(), keepsSessions: settings.Pooling)));
+    static DatabaseAddress Of(NpgsqlConnectionStringBuilder settings, Func<NpgsqlConnection> connect)
+    {
+        var owner = $"{Environment.MachineName} {Guid.NewGuid():N}";
+        return new($"postgresql://{settings.Host}:{settings.Port}/{settings.Database}", () =>
+        {
+            var connection = connect();
+            return new PostgresDatabase(connection, new PostgresLock(connection, keepsSessions: settings.Pooling, owner));
+        });
+    }
 }

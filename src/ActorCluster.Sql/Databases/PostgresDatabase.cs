@@ -55,10 +55,28 @@ sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLo
         if (settings[0] is not string schema) throw new SqlMirrorException("no schema of the connection's search path exists; create one");
         if (settings[1] is not "UTF8") throw new SqlMirrorException($"the database has the encoding {settings[1]}; expected UTF8");
         _schema = $"\"{schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-        return await writerLock.TryTakeAsync(connection, schema, ct);
+        return await writerLock.TryTakeAsync(this, ct);
     }
 
-    public override Task KeepLockAsync(CancellationToken ct) => writerLock.KeepAsync(ct);
+    public override async Task KeepLockAsync(CancellationToken ct)
+    {
+        if (!writerLock.HasLease || IsInTransaction) return;
+        await BeginAsync(ct);
+        await base.CommitAsync(ct);
+    }
+
+    public override async Task BeginAsync(CancellationToken ct)
+    {
+        await base.BeginAsync(ct);
+        await writerLock.EnterAsync(this, ct);
+    }
+
+    /// <summary>A transaction can last longer than a lease.</summary>
+    public override async Task CommitAsync(CancellationToken ct)
+    {
+        await writerLock.RenewAsync(this, ct);
+        await base.CommitAsync(ct);
+    }
 
     public override async Task PrepareAsync(CancellationToken ct)
     {
@@ -183,7 +201,7 @@ sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLo
 
     public override async ValueTask DisposeAsync()
     {
-        await writerLock.DisposeAsync();
+        await writerLock.ReleaseAsync(this);
         await base.DisposeAsync();
     }
 

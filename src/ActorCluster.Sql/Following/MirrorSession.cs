@@ -34,7 +34,6 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 
     /// <summary>The point that the tables hold, if this session has written it.</summary>
     MirrorPoint? _written;
-    bool _isInTransaction;
 
     public MirrorState State { get; private set; } = null!;
 
@@ -51,10 +50,10 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 
         // An idle cluster writes no point that would bring back a dropped view. A conversion must leave the views to its own transaction.
         if (IsConverting) return;
-        await database.ExecuteAsync(database.Begin, [], ct);
+        await database.BeginAsync(ct);
         await _catalog.SaveAsync(ct);
         await UpdateViewsAsync(ct);
-        await database.ExecuteAsync("COMMIT", [], ct);
+        await database.CommitAsync(ct);
     }
 
     /// <summary>Brings the tables to the last point at or before a time, or to the newest point.</summary>
@@ -86,7 +85,9 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
         if (State.RejectedRows == 0) _retried = time.GetTimestamp();
         if (next.PointHash == State.PointHash && next.Settings == State.Settings)
         {
+            await database.BeginAsync(ct);
             await next.SaveAsync(database, State, ct);
+            await database.CommitAsync(ct);
             State = next;
         }
         else await MoveAsync(applied, target, next, progress, ct);
@@ -104,15 +105,29 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
         if (reason is null && !_hasCurrentIndexes) _hasCurrentIndexes = await _indexes.UpdateAsync(_catalog.Kinds, LogNoIndex, ct);
     }
 
+    /// <summary>Waits, and keeps the lock meanwhile.</summary>
+    public async Task IdleAsync(TimeSpan duration, CancellationToken ct)
+    {
+        for (; duration > Database.KeepLockInterval; duration -= Database.KeepLockInterval)
+        {
+            await Task.Delay(Database.KeepLockInterval, time, ct);
+            await database.KeepLockAsync(ct);
+        }
+
+        await Task.Delay(duration, time, ct);
+    }
+
     /// <summary>Rolls back, and stores an error for those who can see only the database.</summary>
     public async Task TryRecordAsync(string error, CancellationToken ct)
     {
         try
         {
-            await RollBackAsync(ct);
+            await database.RollBackAsync(ct);
+            await database.BeginAsync(ct);
             await database.ExecuteAsync("UPDATE mirror_state SET error = $1", [StorableText.Of(error)], ct);
+            await database.CommitAsync(ct);
         }
-        catch (Exception e) when (e is DbException or InvalidOperationException)
+        catch (Exception e) when (e is DbException or InvalidOperationException or IOException)
         {
             MirrorLog.ErrorNotStored(logger, e.Message);
         }
@@ -139,7 +154,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
                 if (await LayerGroup.FindDamageAsync(archive.Place.ReadAsync, target.Layers(), ct) is [var damage, ..])
                     throw new BackupException(damage.Problem, e);
                 whyAll = e.Message;
-                await RollBackAsync(ct);
+                await database.RollBackAsync(ct);
                 _catalog = new Catalog(database, views.IsTyped);
                 await _catalog.LoadAsync(ct);
             }
@@ -172,16 +187,14 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 
     async Task<long> CommitAsync(Func<PointWriter, Task> write, MirrorPoint to, MirrorState next, CancellationToken ct)
     {
-        await database.ExecuteAsync(database.Begin, [], ct);
-        _isInTransaction = true;
+        await database.BeginAsync(ct);
         var writer = new PointWriter(database, _catalog, formats);
         await write(writer);
         var hyphenated = await _catalog.SaveAsync(ct);
         await (IsConverting ? ConvertViewsAsync(ct) : UpdateViewsAsync(ct));
         next = next with { RejectedRows = (long)(await database.QueryAsync("SELECT count(*) FROM mirror_rejected", [], ct))[0][0] };
         await next.SaveAsync(database, State, ct);
-        await database.ExecuteAsync("COMMIT", [], ct);
-        _isInTransaction = false;
+        await database.CommitAsync(ct);
         if (next.RejectedRows > State.RejectedRows) MirrorLog.Rejected(logger, next.RejectedRows);
         foreach (var (view, dependents) in hyphenated)
             MirrorLog.Hyphenated(logger, view.Name, Printable.Of(string.Join(", ", dependents.Select(each => each.Name).DefaultIfEmpty("none"))));
@@ -212,12 +225,6 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
             await Task.Delay(ReadersInterval, time, ct);
             await database.KeepLockAsync(ct);
         }
-    }
-
-    async Task RollBackAsync(CancellationToken ct)
-    {
-        if (_isInTransaction) await database.ExecuteAsync("ROLLBACK", [], ct);
-        _isInTransaction = false;
     }
 
     void LogNoIndex(string index, string reason)

@@ -24,11 +24,11 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
         if (await database.QueryAsync("SELECT format FROM mirror_state", [], ct) is not [[Format or StoredViewsFormat]])
             throw new SqlMirrorException("mirror_state does not have one row of a known format; use a newer version, or an empty database");
         foreach (var table in (string[])["mirror_kinds", "mirror_columns", "mirror_rejected"]) await database.RequireOwnTableAsync(table, ct);
-        await database.ExecuteAsync(database.Begin, [], ct);
+        await database.BeginAsync(ct);
         await EnsureTableAsync(database, "mirror_schemas", $"kind text NOT NULL PRIMARY KEY, definition {database.Types.Bytes} NOT NULL", ct);
         await EnsureTableAsync(database, "mirror_views", "name text NOT NULL PRIMARY KEY, query_hash text NOT NULL, noted_fields text NOT NULL", ct);
         await database.PrepareAsync(ct);
-        await database.ExecuteAsync("COMMIT", [], ct);
+        await database.CommitAsync(ct);
         return await ReadAsync(database, ct);
     }
 
@@ -65,7 +65,7 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
 
     static async Task CreateAsync(Database database, CancellationToken ct)
     {
-        await database.ExecuteAsync(database.Begin, [], ct);
+        await database.BeginAsync(ct);
         await database.CreateTableAsync("mirror_state", """
             format bigint NOT NULL PRIMARY KEY, cluster_id text NOT NULL, point bigint NOT NULL, point_hash text NOT NULL, settings text NOT NULL,
             point_ms bigint, current_ms bigint, rejected_rows bigint NOT NULL, error text
@@ -83,6 +83,6 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
             """, ct);
         await database.ExecuteAsync("INSERT INTO mirror_state VALUES ($1, '', 0, '', '', NULL, NULL, 0, NULL)", [Format], ct);
         await database.RequireFreeAsync("mirror_status", ct);
-        await database.ExecuteAsync("COMMIT", [], ct);
+        await database.CommitAsync(ct);
     }
 }

@@ -51,9 +51,9 @@ sealed class ViewIndexes(Database database, ViewSettings settings)
         var isDone = true;
         foreach (var (name, table) in unused)
         {
-            await database.ExecuteAsync(database.Begin, [], ct);
+            await database.BeginAsync(ct);
             isDone &= await database.TryAlterAsync(table, () => database.ExecuteAsync($"DROP INDEX {SqlNames.Quote(name)}", [], ct), ct) is null;
-            await database.ExecuteAsync("COMMIT", [], ct);
+            await database.CommitAsync(ct);
         }
 
         return isDone;
@@ -70,18 +70,18 @@ sealed class ViewIndexes(Database database, ViewSettings settings)
 
     async Task CreateAsync(string name, string table, string definition, CancellationToken ct)
     {
-        await database.ExecuteAsync(database.Begin, [], ct);
+        await database.BeginAsync(ct);
         try
         {
             await database.ExecuteAsync($"CREATE INDEX {name} ON {definition}", [], ct);
 
             // PostgreSQL has statistics of an expression only from the first analysis after its index was created.
             if (database.Types.HasRichTypes) await database.ExecuteAsync($"ANALYZE {SqlNames.Quote(table)}", [], ct);
-            await database.ExecuteAsync("COMMIT", [], ct);
+            await database.CommitAsync(ct);
         }
         catch (DbException e) when (database.RejectionOf(e) is { } reason)
         {
-            await database.ExecuteAsync("ROLLBACK", [], ct);
+            await database.RollBackAsync(ct);
             _rejected[name] = reason;
         }
     }

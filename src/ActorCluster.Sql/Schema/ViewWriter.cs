@@ -65,9 +65,9 @@ sealed class ViewWriter(Database database)
         List<string> problems = [];
         foreach (var (kind, view) in _blocked.ToList())
         {
-            await database.ExecuteAsync(database.Begin, [], ct);
+            await database.BeginAsync(ct);
             var blockers = await TryReplaceAsync(kind, view, ct);
-            await database.ExecuteAsync("COMMIT", [], ct);
+            await database.CommitAsync(ct);
             if (blockers is null) _blocked.Remove((kind, view));
             else problems.Add($"the view {view.Name} gets its new columns when these transactions end: {blockers}");
         }

@@ -27,6 +27,7 @@ sealed class PgBouncer(ServerProcess process, TestDatabase pooled) : IDisposable
             listen_port = {address.Port}
             unix_socket_dir =
             auth_type = any
+            admin_users = {server.Username}
             pool_mode = transaction
             server_round_robin = 1
             {(Environment.UserName == "root" ? "user = postgres" : "")}
@@ -41,6 +42,15 @@ sealed class PgBouncer(ServerProcess process, TestDatabase pooled) : IDisposable
         });
         (server.Port, server.Database, server.SearchPath, server.MaxAutoPrepare) = (address.Port, "pooled", null, 0);
         return new(process, new TestDatabase(TestServers.Postgres, server.ConnectionString));
+    }
+
+    /// <summary>Runs a command of the administration console, which understands only the simple queries of psql.</summary>
+    public async Task AdministerAsync(string command)
+    {
+        var address = new NpgsqlConnectionStringBuilder(pooled.To);
+        var (code, output) = await Programs.RunAsync(
+            "psql", ["-Xw", $"host={address.Host} port={address.Port} user={address.Username} dbname=pgbouncer", "-c", command]);
+        Assert.True(code == 0, output);
     }
 
     public void Dispose() => process.Dispose();
