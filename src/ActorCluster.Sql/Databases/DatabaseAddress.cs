@@ -13,7 +13,7 @@ sealed class DatabaseAddress(string description, Func<Database> create)
     {
         if (options.DataSource is not { } source) return Parse(options.To);
         if (!string.IsNullOrEmpty(options.To)) throw new SqlMirrorException("both To and DataSource are set; remove one");
-        if (PostgresSettings.OfPairs(source.ConnectionString) is not { Multiplexing: false } settings)
+        if (PostgresSettings.OfNpgsql(source.ConnectionString) is not { Multiplexing: false } settings)
             throw new SqlMirrorException("DataSource has an invalid connection string, or uses multiplexing; the mirror needs its own connections");
         return Of(settings, source.CreateConnection);
     }
@@ -38,9 +38,11 @@ sealed class DatabaseAddress(string description, Func<Database> create)
 
     static DatabaseAddress OfPostgres(string text, bool isUrl)
     {
-        var settings = (isUrl ? PostgresSettings.OfUrl(text) : PostgresSettings.OfPairs(text)) ?? throw new SqlMirrorException(isUrl
-            ? $"the URL of the database is invalid; give it a host, percent-encode its password, and use only {PostgresSettings.ParameterNames}"
-            : $"the connection string is invalid or has no host; {Expected}");
+        var environment = (string name) => Environment.GetEnvironmentVariable(name);
+        var (settings, tls) = (isUrl ? PostgresSettings.OfUrl(text, environment) : PostgresSettings.OfPairs(text, environment))
+            ?? throw new SqlMirrorException(isUrl
+                ? "the URL of the database is invalid; give it a host, percent-encode its password, and use only libpq's keywords"
+                : $"the connection string is invalid or has no host; {Expected}");
 
         // The lock belongs to the session, so it must end with the connection. Probes detect a lost server, which no timeout can during a load.
         settings.Pooling = settings.Multiplexing = settings.Enlist = settings.IncludeErrorDetail = false;
@@ -48,7 +50,7 @@ sealed class DatabaseAddress(string description, Func<Database> create)
         (settings.TcpKeepAlive, settings.TcpKeepAliveTime, settings.TcpKeepAliveInterval) = (true, 20, 5);
         settings.ApplicationName ??= "actorcluster-mirror";
         var connection = settings.ConnectionString;
-        return Of(settings, () => new(connection));
+        return Of(settings, () => new(connection) { SslClientAuthenticationOptionsCallback = tls.Configure });
     }
 
     static DatabaseAddress Of(NpgsqlConnectionStringBuilder settings, Func<NpgsqlConnection> connect)

@@ -1,94 +1,115 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
 
 namespace ActorCluster.Sql.Databases;
 
 /// <summary>
-/// Reads the three forms in which providers name a PostgreSQL database: a URL, Npgsql's connection string, and libpq's keywords
-/// (https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING).
+/// Reads the three forms in which providers name a PostgreSQL database: a URL, libpq's keywords, and Npgsql's connection string. Npgsql gives some
+/// settings a weaker meaning than libpq does, and ignores most of its environment variables, so all forms follow libpq here.
 /// </summary>
-static partial class PostgresSettings
+sealed partial record PostgresSettings(NpgsqlConnectionStringBuilder Connection, PostgresTls Tls)
 {
-    /// <summary>The parameters of libpq, with Npgsql's names for them.</summary>
-    static readonly Dictionary<string, string> Parameters = new(StringComparer.Ordinal)
-    {
-        ["host"] = "Host",
-        ["port"] = "Port",
-        ["dbname"] = "Database",
-        ["user"] = "Username",
-        ["password"] = "Password",
-        ["options"] = "Options",
-        ["application_name"] = "Application Name",
-        ["connect_timeout"] = "Timeout",
-        ["channel_binding"] = "Channel Binding",
-        ["sslmode"] = "SSL Mode",
-        ["sslcert"] = "SSL Certificate",
-        ["sslkey"] = "SSL Key",
-        ["sslrootcert"] = "Root Certificate",
-    };
-
-    public static string ParameterNames => string.Join(", ", Parameters.Keys);
+    const int DefaultPort = 5432;
 
     /// <summary>Returns null if the URL is invalid.</summary>
-    public static NpgsqlConnectionStringBuilder? OfUrl(string text) => Validated(() => FromUrl(new Uri(text)));
+    /// <exception cref="SqlMirrorException">A keyword or a variable is not supported.</exception>
+    public static PostgresSettings? OfUrl(string text, Func<string, string?> environment) => OfLibpq(LibpqSyntax.OfUrl(text), environment);
 
-    /// <summary>Returns null if the text is invalid in both forms. Npgsql alone would read all of libpq's keywords as one value.</summary>
-    public static NpgsqlConnectionStringBuilder? OfPairs(string text) => Validated(() => new(text)) ?? Validated(() => FromKeywords(text));
+    /// <summary>Returns null if the text is invalid in both forms.</summary>
+    /// <exception cref="SqlMirrorException">A keyword or a variable is not supported.</exception>
+    public static PostgresSettings? OfPairs(string text, Func<string, string?> environment)
+    {
+        // Npgsql would read all of libpq's keywords as one value, and libpq would do the same with pairs between semicolons.
+        var keywords = LibpqSyntax.OfKeywords(text);
+        var isLibpq = AreKnown(keywords) && !text.Contains(';', StringComparison.Ordinal);
+        return !isLibpq && OfNpgsql(text) is { } settings ? Complete(settings, [], environment, isLibpq: false) : OfLibpq(keywords, environment);
+    }
 
-    static NpgsqlConnectionStringBuilder? Validated(Func<NpgsqlConnectionStringBuilder> parse)
+    /// <summary>Reads Npgsql's connection string as it is, or returns null if it is invalid.</summary>
+    public static NpgsqlConnectionStringBuilder? OfNpgsql(string text)
     {
         try
         {
-            var settings = parse();
-
-            // After a wrong separator, the password is a part of another value, which our log or the server's error would show.
-            var hasStrayPassword =
-                settings.Any(pair => !pair.Key.Contains("Password", StringComparison.Ordinal) && Password().IsMatch($"{pair.Value}"));
-            return !hasStrayPassword && settings.Host?.Split(',').All(host => Host().IsMatch(host.Trim())) == true ? settings : null;
+            return new NpgsqlConnectionStringBuilder(text) is var settings && IsValid(settings) ? settings : null;
         }
-        catch (Exception e) when (e is ArgumentException or FormatException or KeyNotFoundException or OverflowException or InvalidCastException)
+        catch (Exception e) when (IsInvalidValue(e))
         {
             // The exception can quote the password.
             return null;
         }
     }
 
-    static NpgsqlConnectionStringBuilder FromUrl(Uri url)
+    /// <summary>No error names an unknown keyword, because it can be a part of the password.</summary>
+    static bool AreKnown(Dictionary<string, string>? values) =>
+        values?.Keys.All(name => LibpqKeyword.All.Any(keyword => keyword.Name == name)) == true;
+
+    static PostgresSettings? OfLibpq(Dictionary<string, string>? values, Func<string, string?> environment) =>
+        AreKnown(values) ? Complete([], values!, environment, isLibpq: true) : null;
+
+    static PostgresSettings? Complete(
+        NpgsqlConnectionStringBuilder settings, Dictionary<string, string> values, Func<string, string?> environment, bool isLibpq)
     {
-        // A password with a slash, a question mark or a number sign would otherwise be read as the host and the database.
-        if ((url.PathAndQuery + url.Fragment).Contains('@', StringComparison.Ordinal) || url.Fragment.Length > 0) throw new FormatException();
-        var settings = new NpgsqlConnectionStringBuilder { Host = url.Host };
-        if (url.Port > 0) settings.Port = url.Port;
-        if (url.AbsolutePath.Length > 1) settings.Database = Uri.UnescapeDataString(url.AbsolutePath[1..]);
-        var user = url.UserInfo.Split(':', 2);
-        if (user[0].Length > 0) settings.Username = Uri.UnescapeDataString(user[0]);
-        if (user.Length > 1) settings.Password = Uri.UnescapeDataString(user[1]);
-        foreach (var parameter in url.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var keyword in LibpqKeyword.All)
         {
-            if (parameter.Split('=', 2) is not [var name, var escaped]) throw new FormatException();
-            Set(settings, name, Uri.UnescapeDataString(escaped));
+            if (values.TryGetValue(keyword.Name, out var given)) Set(settings, values, keyword, given, keyword.Name);
+            else if (keyword.Variable is { } variable && environment(variable) is { Length: > 0 } value && (isLibpq || !keyword.IsAddress)
+                && (keyword.Setting is null || !settings.ShouldSerialize(keyword.Setting)))
+            {
+                Set(settings, values, keyword, value, variable);
+            }
         }
 
-        return settings;
+        if ((isLibpq && !TrySetHosts(settings, values)) || !IsValid(settings)) return null;
+
+        // Npgsql rejects this setting for a single host. That host then rejects the mirror's writes instead, if it does not match.
+        if (!settings.Host!.Contains(',', StringComparison.Ordinal)) settings.TargetSessionAttributes = null;
+
+        // Npgsql demands channel binding only of a server that chooses SCRAM, so another one could ask for the password.
+        if (settings.ChannelBinding == ChannelBinding.Require)
+        {
+            if (settings.RequireAuth is { } methods && methods.Contains("ScramSHA256", StringComparison.Ordinal) == methods.StartsWith('!'))
+                throw new SqlMirrorException("channel_binding=require needs scram-sha-256, which require_auth excludes; change one of them");
+            settings.RequireAuth = "ScramSHA256";
+        }
+
+        return new(settings, PostgresTls.TakeOver(settings, values, environment));
     }
 
-    static NpgsqlConnectionStringBuilder FromKeywords(string text)
+    static void Set(NpgsqlConnectionStringBuilder settings, Dictionary<string, string> values, LibpqKeyword keyword, string value, string source)
     {
-        if (Keywords().Match(text) is not { Success: true } match) throw new FormatException();
-        var settings = new NpgsqlConnectionStringBuilder();
-        foreach (var (name, value) in match.Groups["name"].Captures.Zip(match.Groups["value"].Captures))
-            Set(settings, name.Value, Escape().Replace(value.Value, "$1"));
-        return settings;
+        values[keyword.Name] = value = keyword.Validate(value, source);
+        try
+        {
+            if (keyword.Setting is { } setting && value.Length > 0) settings[setting] = keyword.Translate(value);
+        }
+        catch (Exception e) when (IsInvalidValue(e))
+        {
+            throw new SqlMirrorException($"the value of {source} is invalid, or not supported by the mirror; correct or remove it");
+        }
     }
 
-    static void Set(NpgsqlConnectionStringBuilder settings, string name, string value) =>
-        settings[Parameters[name]] = name == "sslmode" ? value.Replace("-", "", StringComparison.Ordinal) : value;
+    /// <summary>libpq has one port for all hosts or one for each, and Npgsql appends the latter to their hosts.</summary>
+    static bool TrySetHosts(NpgsqlConnectionStringBuilder settings, Dictionary<string, string> values)
+    {
+        var hosts = values.GetValueOrDefault("host", "").Split(',');
+        var ports = Array.ConvertAll(values.GetValueOrDefault("port", "").Split(','), text =>
+            text.Length == 0 ? DefaultPort : ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) ? port : 0);
+        if (ports.Contains(0) || (ports.Length > 1 && ports.Length != hosts.Length)) return false;
+        if (ports.Length == 1) (settings.Host, settings.Port) = (string.Join(',', hosts), ports[0]);
+        else settings.Host = string.Join(',', hosts.Zip(ports, (host, port) => $"{Bracketed(host)}:{port}"));
+        return true;
 
-    [GeneratedRegex(@"^(?>\s*(?<name>\w+)\s*=\s*(?:'(?<value>(?:[^'\\]|\\.)*)'|(?!')(?<value>(?:[^\s\\]|\\.)*)))*\s*$")]
-    private static partial Regex Keywords();
+        static string Bracketed(string host) => Uri.CheckHostName(host) == UriHostNameType.IPv6 && host[0] != '[' ? $"[{host}]" : host;
+    }
 
-    [GeneratedRegex(@"\\(.)")]
-    private static partial Regex Escape();
+    /// <summary>After a wrong separator, the password is a part of another value, which our log or the server's error would show.</summary>
+    static bool IsValid(NpgsqlConnectionStringBuilder settings) =>
+        !settings.Any(pair => !pair.Key.Contains("Password", StringComparison.Ordinal) && Password().IsMatch($"{pair.Value}"))
+        && settings.Host?.Split(',').All(host => Host().IsMatch(host.Trim())) == true;
+
+    static bool IsInvalidValue(Exception e) =>
+        e is ArgumentException or FormatException or KeyNotFoundException or OverflowException or InvalidCastException;
 
     [GeneratedRegex(@"(password|pwd|psw)\s*=", RegexOptions.IgnoreCase)]
     private static partial Regex Password();
