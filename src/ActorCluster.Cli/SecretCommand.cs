@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using ActorCluster.Files;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol.Access;
 using Proto.Remote.GrpcNet;
@@ -25,7 +26,7 @@ sealed class SecretCommand
 
     int Run(string directory)
     {
-        Directory.CreateDirectory(directory);
+        PrivateFiles.CreateDirectory(directory);
         var path = Path.Combine(directory, "secret");
         var isNew = !Path.Exists(path);
         if (isNew) Write(path, RandomNumberGenerator.GetHexString(64, lowercase: true) + "\n", replaces: false);
