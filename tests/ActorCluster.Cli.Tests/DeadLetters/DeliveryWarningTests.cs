@@ -46,9 +46,12 @@ public sealed class DeliveryWarningTests : IAsyncLifetime
 
         for (var node = 0; node < 2; node++)
         {
+            // An election on a busy machine also fails a probe, but unlike the warning it ends.
             foreach (var probe in new[] { "/health", "/health/ready", "/health/live" })
-                Assert.Equal(HttpStatusCode.OK, (await _cluster.HttpAsync("GET", probe, token: null, node)).Status);
+                await UntilAsync(() => _cluster.HttpAsync("GET", probe, token: null, node), response => response.Status == HttpStatusCode.OK);
         }
+
+        await HealthHasAsync(text);
     }
 
     Task HealthHasAsync(string text) => Task.WhenAll(Enumerable.Range(0, 2).Select(node =>
