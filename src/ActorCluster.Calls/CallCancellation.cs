@@ -21,7 +21,7 @@ static class CallCancellation
             {
                 Kind = request.Kind,
                 Identity = request.Identity,
-                Call = new GrainCall { Session = session, MessageType = MessageType },
+                Call = new GrainCall { Session = session, MessageType = MessageType, OnlyReads = request.Call.OnlyReads },
             },
         }
         : null;

@@ -30,6 +30,9 @@ sealed class CallScope(object owner)
     /// <summary>The scope of the handler that runs this transaction block, or null.</summary>
     public CallScope? Outer { get; init; }
 
+    /// <summary>Whether the code serves a caller that may only read, so that <see cref="ReaderRequests"/> applies to all its requests.</summary>
+    public bool IsForReader { get; init; }
+
     /// <summary>The hold on the requests of a turn that has seen uncommitted data, or null.</summary>
     public RequestHold? Hold
     {

@@ -122,6 +122,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         var hold = scope?.Hold;
         var turn = scope?.Owner as ICallingTurn;
         var isInTransaction = scope?.Transaction is not null;
+        var isForReader = scope is { IsForReader: true };
         if (request is not { Effect: not Effect.None, OnlyReads: false }) scope = null;
         scope?.BeginRequest();
         var untimed = request.IsGrainCall ? null : turn;
@@ -129,7 +130,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         var mayHaveWritten = true;
         try
         {
-            var held = hold is null ? null : await hold.PassAsync().ConfigureAwait(false);
+            var held = isForReader ? ReaderRequests.Check(request) : null;
+            if (isForReader) request = ReaderRequests.Restrict(request);
+            if (hold is not null) held ??= await hold.PassAsync().ConfigureAwait(false);
             var run = held is null && !isInTransaction && untimed is { IsRunning: true } ? untimed.Nested : null;
             var data = run is { HasSlots: true } ? DataRequest.Of(request, run) : null;
             var (answer, failure) = held is not null ? (null, held)

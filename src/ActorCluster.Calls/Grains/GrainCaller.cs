@@ -112,13 +112,14 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>Sends the bytes of a message that is already serialized. A failure is returned in the reply.</summary>
     /// <remarks><c>awaitedMs</c> is the time until the token is canceled, or 0 if that is not known.</remarks>
     public ValueTask<GrainReply> ExecuteAsync(
-        GrainTarget target, string method, object? message, ByteString bytes, uint awaitedMs, CancellationToken ct)
+        GrainTarget target, string method, object? message, ByteString bytes, uint awaitedMs, bool isForReader, CancellationToken ct)
     {
-        var deadline = awaitedMs == 0 ? null : DeadlineSetter(TimeSpan.FromMilliseconds(awaitedMs));
+        var own = awaitedMs == 0 ? null : DeadlineSetter(TimeSpan.FromMilliseconds(awaitedMs));
+        if (isForReader) own += ReaderRequests.Mark;
         return filters is null
-            ? SendAsync(target, method, bytes, deadline, UntypedTiming, ct)
+            ? SendAsync(target, method, bytes, own, UntypedTiming, ct)
             : new ValueTask<GrainReply>(filters.RunAsync(
-                Describe(target, method, message), add => SendAsync(target, method, bytes, add + deadline, UntypedTiming, ct).AsTask()));
+                Describe(target, method, message), add => SendAsync(target, method, bytes, add + own, UntypedTiming, ct).AsTask()));
     }
 
     Task<TReply> FilterAsync<TMessage, TReply>(
@@ -173,6 +174,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         {
             CallScope.Current = hold is null ? null : new CallScope(this) { Hold = hold };
             add += call => call.Caller = grain;
+            if (scope is { IsForReader: true }) add += ReaderRequests.Mark;
             add += call => call.OneWay = true;
             add += call => call.RequestedMs = requestedMs;
             add += TypeArgumentsOf(method.GenericContract);
@@ -277,6 +279,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var turn = profile.CurrentTurn;
         var grain = turn?.Grain ?? profile.CurrentGrain;
         var requestedMs = RequestedMsOf(turn);
+        if (scope is { IsForReader: true }) add += ReaderRequests.Mark;
         Failure? held = null;
         if (turn is not null && scope is { Transaction: null })
         {

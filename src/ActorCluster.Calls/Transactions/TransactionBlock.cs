@@ -55,7 +55,12 @@ static class TransactionBlock
     static async Task<(T? Result, ExceptionDispatchInfo? Error)> InvokeAsync<T>(BlockAttempt attempt, Func<Task<T>> block)
     {
         var outer = CallScope.Current;
-        var scope = CallScope.Current = new CallScope(outer?.Owner ?? attempt) { Transaction = attempt, Outer = outer };
+        var scope = CallScope.Current = new CallScope(outer?.Owner ?? attempt)
+        {
+            Transaction = attempt,
+            Outer = outer,
+            IsForReader = outer is { IsForReader: true },
+        };
         try
         {
             return (await block(), null);

@@ -37,7 +37,7 @@ public sealed class Turn : ICallingTurn
         _turns = turns;
         Number = number;
         _tokens = tokens;
-        Requests = new CallScope(this);
+        Requests = new CallScope(this) { IsForReader = request.Call is { OnlyReads: true } };
     }
 
     /// <summary>Gets the turn in which the current code runs, or null outside a handler.</summary>
@@ -83,6 +83,12 @@ public sealed class Turn : ICallingTurn
 
     /// <summary>Gets the calling grain, or null if the caller is not a grain.</summary>
     public GrainRef? Caller => _request.Call?.Caller;
+
+    /// <summary>
+    /// Gets whether the call comes, directly or through other grains, from a caller whose token has the reader role. The handler and its filters
+    /// can then call only read-only methods, and cannot write keys or tables, send requests to actors, or start timers.
+    /// </summary>
+    public bool IsForReader => Requests.IsForReader;
 
     /// <summary>Gets the headers that the caller's outgoing filters set (see <see cref="OutgoingGrainCall.Headers"/>).</summary>
     public IReadOnlyDictionary<string, string> Headers => _request.Call?.Headers ?? NoHeaders;

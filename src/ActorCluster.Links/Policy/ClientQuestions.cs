@@ -29,7 +29,7 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
             && !(admission.Caller is { Limits: null } && await IsTrue(question).ConfigureAwait(false)))
             return new LinkMessage { Failure = Explain(refused, question, admission.Caller) };
         if (TopicRights.Refusal(admission.Caller!, question) is { } beyondLimits) return new LinkMessage { Failure = beyondLimits };
-        QuestionRights.RestrictToRole(admission.Caller!.Role, question, peer.IsApplication);
+        QuestionRights.RestrictToRole(admission.Caller!.Role, question);
         // An application node counts as a node, so that the idempotency keys of its code survive a move from or to members.
         var principal = peer.IsApplication ? Principals.Node : admission.Caller.Principal;
         CallerBinding.Apply(question, BindsCallers() ? principal : Principals.None);

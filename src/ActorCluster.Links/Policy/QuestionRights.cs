@@ -81,9 +81,8 @@ public static class QuestionRights
             ? TransferAuditText("export", export.Kind)
             : null;
 
-    /// <summary>Marks a reader's grain call so that methods that may write reject it.</summary>
-    /// <remarks>An application node may call for a reader, so its own restriction stays.</remarks>
-    internal static void RestrictToRole(AccessRole role, LinkMessage question, bool isApplication = false)
+    /// <summary>Marks a request with what its caller may not do or see. A grain's code may call for a reader, so its own marks stay.</summary>
+    public static void RestrictToRole(AccessRole role, LinkMessage question)
     {
         // Sends, dead letters and exceptions name other grains and hold stack traces.
         question.RepairRequest?.Inspect?.Restricted |= role < AccessRole.Operator;
@@ -91,8 +90,8 @@ public static class QuestionRights
         // Collections can hold redacted fields.
         question.RepairRequest?.ReadCollection?.Restricted |= role < AccessRole.Operator;
         question.TransferRequest?.Restricted |= role < AccessRole.Operator;
-        if (!isApplication && (question.GrainRequest ?? question.BlockRequest?.Call) is { } request)
-            (request.Call ??= new GrainCall()).OnlyReads = role < AccessRole.Writer;
+        if ((question.GrainRequest ?? question.BlockRequest?.Call) is { } request)
+            (request.Call ??= new GrainCall()).OnlyReads |= role < AccessRole.Writer;
     }
 
     /// <summary>

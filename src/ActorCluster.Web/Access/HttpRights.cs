@@ -49,6 +49,9 @@ static class HttpRights
     public static AccessRight WorkflowQuery(RoutedRequest request) =>
         new(AccessRole.Reader, AccessScope.Kinds, WorkflowKinds.KindOf(Uri.UnescapeDataString(request.Argument)));
 
+    /// <summary>Returns whether a request that has been authorized, over HTTP or gRPC, has a token with the reader role.</summary>
+    public static bool IsOfReader(HttpContext http) => http.Features.Get<Caller>() is { Role: AccessRole.Reader };
+
     public static bool IsRead(string method) => HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsOptions(method);
 
     /// <summary>Names matter only to a token with limits, so they are not decoded for other tokens.</summary>

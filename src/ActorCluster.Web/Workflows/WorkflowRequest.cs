@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using ActorCluster.Protocol;
+using ActorCluster.Web.Access;
 using ActorCluster.Web.Input;
 using ActorCluster.Web.Keys;
 
@@ -17,6 +18,8 @@ sealed class WorkflowRequest(HttpContext http, string path, string? id = null)
     readonly string[] _segments = path[WorkflowsHandler.Path.Length..].Split('/');
 
     public HttpContext Http => http;
+
+    public bool IsOfReader => HttpRights.IsOfReader(http);
 
     public string Name => Segment(1, "name");
 

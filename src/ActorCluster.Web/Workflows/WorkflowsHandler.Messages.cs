@@ -12,7 +12,7 @@ sealed partial class WorkflowsHandler
     public ValueTask QueryAsync(WorkflowRequest request) => RespondWithValueAsync(request, NoArguments, async (value, ct) =>
     {
         var message = JsonOf(new { query = new { name = request.Member("query"), value } });
-        var (json, failure) = await CallAsync(request, "QueryWorkflow", message, onlyReads: true, ct);
+        var (json, failure) = await CallAsync(request, "QueryWorkflow", message, isRead: true, ct);
         return failure is null ? (ByteString.CopyFromUtf8(JsonElement.Parse(json!.Span).GetProperty("value").GetString()), null) : (null, failure);
     });
 
@@ -60,7 +60,7 @@ sealed partial class WorkflowsHandler
 
     async Task<(UpdateView? Update, Failure? Failure)> PollAsync(WorkflowRequest request, string id, bool wait, CancellationToken ct)
     {
-        var (json, failure) = await CallAsync(request, "ReadUpdate", JsonOf(new { id, wait }), onlyReads: true, ct);
+        var (json, failure) = await CallAsync(request, "ReadUpdate", JsonOf(new { id, wait }), isRead: true, ct);
         return (failure is null ? UpdateView.Of(id, json!.ToStringUtf8()) : null, failure);
     }
 }

@@ -64,10 +64,10 @@ sealed partial class WorkflowsHandler(IKvOperations node, IAdminQueries admin, D
 
     /// <summary>Calls a method that changes an instance, with the body as its message.</summary>
     public ValueTask ChangeAsync(WorkflowRequest request, string method) =>
-        RespondWithBodyAsync(request, (body, ct) => CallAsync(request, method, body, onlyReads: false, ct));
+        RespondWithBodyAsync(request, (body, ct) => CallAsync(request, method, body, isRead: false, ct));
 
     Task<Reply> SendAsync(WorkflowRequest request, string method, object message, CancellationToken ct) =>
-        CallAsync(request, method, JsonOf(message), onlyReads: false, ct);
+        CallAsync(request, method, JsonOf(message), isRead: false, ct);
 
     /// <summary>Serves a request whose body is a user's JSON value.</summary>
     /// <param name="request">The request.</param>
@@ -112,18 +112,18 @@ sealed partial class WorkflowsHandler(IKvOperations node, IAdminQueries admin, D
     async Task<Reply> ReadAsync(
         WorkflowRequest request, string method, object message, Func<WorkflowView, ByteString, ByteString> select, CancellationToken ct)
     {
-        var (json, failure) = await CallAsync(request, method, JsonOf(message), onlyReads: true, ct);
+        var (json, failure) = await CallAsync(request, method, JsonOf(message), isRead: true, ct);
         if (failure is not null) return (null, failure);
         return WorkflowView.Of(request.Id, json!.ToStringUtf8()) is { Exists: true } view
             ? (select(view, json), null)
             : Rejection(ErrorCode.NotFound, $"workflow {request.Name}/{request.Id} {WorkflowKinds.Missing}");
     }
 
-    async Task<Reply> CallAsync(WorkflowRequest request, string method, ByteString message, bool onlyReads, CancellationToken ct)
+    async Task<Reply> CallAsync(WorkflowRequest request, string method, ByteString message, bool isRead, CancellationToken ct)
     {
         if (node.Grains is not { } grains) return Starting;
-        var key = onlyReads ? "" : IdempotencyKey.Of(request.Http);
-        var (json, failure) = await grains.CallAsync(request.Kind, request.Id, method, message, isProtobuf: false, key, onlyReads, ct);
+        var key = isRead ? "" : IdempotencyKey.Of(request.Http);
+        var (json, failure) = await grains.CallAsync(request.Kind, request.Id, method, message, isProtobuf: false, key, request.IsOfReader, ct);
         return (json, failure is { Code: ErrorCode.Refused } ? new Failure(failure) { Code = CodeOf(failure) } : failure);
     }
 

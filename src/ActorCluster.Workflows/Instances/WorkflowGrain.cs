@@ -112,6 +112,9 @@ partial class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     public string RunnerEpoch => field ??= $"{Epoch}{RecordsStepsFirst}";
 
+    /// <summary>Gets whether the current call serves a caller with the reader role.</summary>
+    public static bool IsForReader => Turn.Current is { IsForReader: true };
+
     public bool HasReminder => Reminders.Count > 0;
 
     /// <summary>Gets the time until the reminder is due, or null if there is none or it is overdue.</summary>
@@ -198,8 +201,8 @@ partial class WorkflowGrain : ReplicatedGrain<InstanceState>
     /// <summary>Lets a read wait briefly for what the runner does, and returns whether the condition holds.</summary>
     public Task<bool> WaitForRunnerAsync(Func<bool> condition)
     {
-        // The reminder would keep the caller waiting for seconds after every change of leader.
-        if (IsInterrupted && Code is not null) StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, Wake);
+        // The reminder would keep the caller waiting for seconds after every change of leader. A reader cannot start a timer, and waits for it.
+        if (IsInterrupted && Code is not null && !IsForReader) StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, Wake);
         return WaitUntilAsync(condition);
     }
 

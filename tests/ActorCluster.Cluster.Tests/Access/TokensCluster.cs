@@ -25,10 +25,12 @@ public sealed class TokensCluster : IAsyncLifetime
 
     public IReadOnlyList<ClusterNode> Nodes => _cluster.Nodes;
 
+    public Action<GrainKinds> Kinds { get; init; } = kinds => kinds.Add<BoardGrain>("board").Add<Typed.PipeGrain<int>>("pipe-int32");
+
     public async Task InitializeAsync()
     {
         await File.WriteAllTextAsync(_secret, TestSecret.Text);
-        _cluster = await InProcessCluster.StartAsync(2, kinds => kinds.Add<BoardGrain>("board").Add<Typed.PipeGrain<int>>("pipe-int32"), o =>
+        _cluster = await InProcessCluster.StartAsync(2, Kinds, o =>
         {
             (o.DataDirectory, o.DynamoDb) = (ActorClusterOptions.InMemory, "127.0.0.1:0");
             (o.Tokens, o.ClusterSecret) = (true, _secret);

@@ -22,10 +22,10 @@ sealed class WorkflowNode : IAsyncDisposable
     /// <summary>Gets the node's own caller, which does not retry a call that is rejected as <c>Overloaded</c>.</summary>
     public IGrainCaller Grains => _host.Services.GetRequiredService<IGrainCaller>();
 
-    public static async Task<WorkflowNode> StartAsync(Action<GrainKinds>? kinds = null)
+    public static async Task<WorkflowNode> StartAsync(Action<GrainKinds>? kinds = null, params Func<Workflow>[] workflows)
     {
         var node = new WorkflowNode();
-        await node.JoinAsync(kinds);
+        await node.JoinAsync(kinds, workflows);
         return node;
     }
 
@@ -43,7 +43,7 @@ sealed class WorkflowNode : IAsyncDisposable
         File.Delete(_secret);
     }
 
-    async Task JoinAsync(Action<GrainKinds>? addKinds)
+    async Task JoinAsync(Action<GrainKinds>? addKinds, Func<Workflow>[] workflows)
     {
         await File.WriteAllTextAsync(_secret, TestSecret.Text);
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
@@ -57,7 +57,7 @@ sealed class WorkflowNode : IAsyncDisposable
             },
             kinds =>
             {
-                kinds.AddWorkflows(() => new Nesting());
+                kinds.AddWorkflows([() => new Nesting(), .. workflows]);
                 addKinds?.Invoke(kinds);
             });
         _host = builder.Build();

@@ -18,7 +18,8 @@ sealed class TransactionPart(NodeTransactions node, Hold? hold) : ITransactionPa
     {
         var call = turn.Request.Call ?? throw new InvalidOperationException("A call in a transaction must have an envelope.");
         var origin = call.Transaction.Origin.Length > 0 ? call.Transaction.Origin : turn.Id;
-        return _scope = new TransactionScope(node, call.Transaction, hold?.ExpiresMs ?? node.ExpiryOf(call)) { Origin = origin };
+        var expiresMs = hold?.ExpiresMs ?? node.ExpiryOf(call);
+        return _scope = new TransactionScope(node, call.Transaction, expiresMs) { Origin = origin, IsForReader = call.OnlyReads };
     }
 
     public GrainReply Report(Invocation call, GrainReply reply)

@@ -34,6 +34,9 @@ sealed class TransactionScope : ITransactionScope
     /// <summary>Gets the ID that the transaction has in all its attempts.</summary>
     public string Origin { get; init; } = "";
 
+    /// <summary>Gets whether the handler serves a caller that may only read.</summary>
+    public bool IsForReader { get; init; }
+
     public ulong Attempt => _context.Attempt;
 
     public bool IsRetry => _context.IsRetry;
@@ -85,6 +88,7 @@ sealed class TransactionScope : ITransactionScope
 
     public ValueTask<(TransactionItem? Item, Failure? Failure)> UseAsync(TransactionItem item, CancellationToken ct)
     {
+        if (IsForReader && item.Changes.Count > 0) Fail(ReaderRequests.Refusal("write to a table"));
         if (item.Reserve) return ReserveAsync(item);
         lock (_ledger) return new((WhyNot() is null ? _ledger.Add(item) : null, WhyNot()));
     }

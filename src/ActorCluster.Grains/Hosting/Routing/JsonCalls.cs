@@ -60,7 +60,8 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system,
 
         try
         {
-            var reply = await grains.Once(idempotencyKey).ExecuteAsync(kind, identity, called.Method.Key, message, bytes, awaitedMs, deadline);
+            var reply = await grains.Once(idempotencyKey)
+                .ExecuteAsync(kind, identity, called.Method.Key, message, bytes, awaitedMs, onlyReads, deadline);
             if (reply.Failure is { } failure) return (ByteString.Empty, failure);
             return (isProtobuf ? reply.Message : called.Write(reply.MessageType, reply.Message, kinds.ReadMessage), null);
         }

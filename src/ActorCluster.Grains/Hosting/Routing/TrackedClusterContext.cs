@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
 using Proto;
 using Proto.Cluster;
 
@@ -9,6 +10,8 @@ sealed class TrackedClusterContext(IClusterContext inner) : IClusterContext
 {
     public Task<T?> RequestAsync<T>(ClusterIdentity clusterIdentity, object message, ISenderContext context, CancellationToken ct)
     {
+        if (CallScope.Current is { IsForReader: true })
+            return Task.FromException<T?>(new GrainCallException(ReaderRequests.Refusal("send a request to an actor")));
         CallScope.Current?.NoteWrite();
         return CallScope.Current?.Hold is { } hold ? AfterCommitAsync() : inner.RequestAsync<T>(clusterIdentity, message, context, ct);
 

@@ -97,7 +97,7 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHo
 
     /// <summary>Calls a grain and returns any failure in the reply instead of throwing it.</summary>
     public ValueTask<GrainReply> ExecuteAsync(string kind, string identity, IMessage message, CancellationToken ct) =>
-        ExecuteAsync(kind, identity, message.Descriptor.FullName, message, ProtobufRoundTrip.Write(message), awaitedMs: 0, ct);
+        ExecuteAsync(kind, identity, message.Descriptor.FullName, message, ProtobufRoundTrip.Write(message), awaitedMs: 0, isForReader: false, ct);
 
     /// <summary>Calls a method with a message that is already serialized, and returns any failure in the reply.</summary>
     /// <param name="kind">The grain's kind.</param>
@@ -106,8 +106,9 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHo
     /// <param name="message">The message as filters see it.</param>
     /// <param name="bytes">The serialized message.</param>
     /// <param name="awaitedMs">How long the caller waits, or 0 if that is not known.</param>
+    /// <param name="isForReader">Whether the caller may only read.</param>
     /// <param name="ct">The deadline.</param>
     internal ValueTask<GrainReply> ExecuteAsync(
-        string kind, string identity, string method, object? message, ByteString bytes, uint awaitedMs, CancellationToken ct) =>
-        _caller.ExecuteAsync(new GrainTarget(kind, identity, _idempotencyKey), method, message, bytes, awaitedMs, ct);
+        string kind, string identity, string method, object? message, ByteString bytes, uint awaitedMs, bool isForReader, CancellationToken ct) =>
+        _caller.ExecuteAsync(new GrainTarget(kind, identity, _idempotencyKey), method, message, bytes, awaitedMs, isForReader, ct);
 }

@@ -155,8 +155,15 @@ public abstract partial class ReplicatedGrain
         if (Timers.HaveEnded) return;
         if (Client is null || turn?.Request.Origin == CallOrigin.Lifecycle)
             throw new InvalidOperationException("A grain cannot end its activation before it has served a call. Throw from OnActivateAsync instead.");
-        if (turn is null) StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, DeactivateOnIdle);
-        else turn.EndsActivation = true;
+        if (turn is not null)
+        {
+            turn.EndsActivation = true;
+            return;
+        }
+
+        // This timer writes nothing, so code that has outlived a reader's call may start it too.
+        using (Turn.Enter(Turn.Current is { IsForReader: false } other ? other : null))
+            StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, DeactivateOnIdle);
     }
 
     /// <summary>
@@ -218,6 +225,8 @@ public abstract partial class ReplicatedGrain
 
     GrainTimer Start(GrainTimer timer)
     {
+        // Its ticks would be writing turns that no longer know their caller.
+        if (Turn.Current is { IsForReader: true }) throw new GrainCallException(Calls.ReaderRequests.Refusal("start a timer"));
         Timers.Add(timer);
         // The timer belongs to the activation, so it keeps running if this turn fails.
         if (Turn.Current is { } turn) turn.Requests.NoteWrite();

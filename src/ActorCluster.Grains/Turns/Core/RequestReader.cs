@@ -108,8 +108,9 @@ static class RequestReader
     }
 
     /// <summary>Returns the failure for a read-only caller that calls a method that may write.</summary>
-    public static Failure ReadOnlyViolation(string method) =>
-        Failures.NotExecuted(ErrorCode.Refused, $"{method} is not read-only, and the caller has only read access");
+    public static Failure ReadOnlyViolation(string method) => Failures.NotExecuted(
+        ErrorCode.Refused,
+        $"{method} is not read-only, and the caller has only read access; use a writer's token, or add [ReadOnly] if the method changes nothing");
 
     public static Failure Unhandled(ReplicatedGrain grain, string messageType) => messageType.Length == 0
         ? Failures.NotExecuted(ErrorCode.InvalidArgument, $"kind '{grain.Kind}' does not handle a message without a type")

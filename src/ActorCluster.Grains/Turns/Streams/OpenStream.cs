@@ -25,6 +25,9 @@ sealed class OpenStream(StreamTable table, string method, StreamStep first, stri
 
     public string Id => first.Id;
 
+    /// <summary>Gets whether a reader has opened the stream. The turns in which the activation closes it then serve that reader too.</summary>
+    public bool IsForReader { get; init; }
+
     /// <summary>Gets or sets what the stream currently counts toward the node's budget.</summary>
     public long ReservedBytes { get; set; }
 
@@ -122,6 +125,7 @@ sealed class OpenStream(StreamTable table, string method, StreamStep first, stri
     GrainTimer Schedule(Operation operation, TimeSpan due, TimeSpan period, Action? disposed)
     {
         var call = new GrainCall { MessageType = method, Message = StreamCall.Write(new StreamStep(first) { Operation = operation }) };
+        call.OnlyReads = IsForReader;
         var timer = new GrainTimer(turns => RequestReader.Read(turns, call, isTimer: true), due, period, keepsLoaded: true) { Disposed = disposed };
         using (Turn.Enter(null)) table.Grain.Timers.Add(timer);
         return timer;

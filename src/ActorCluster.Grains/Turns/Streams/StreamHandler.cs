@@ -59,7 +59,7 @@ sealed class StreamHandler<TInterface, TMessage, TItem>(
     {
         var iterator = GrainIterator.Of(
             ct => call((TInterface)(object)table.Grain, arguments, ct), method.Item.Write, table.Grain.Methods.UsesScheduler);
-        var stream = new OpenStream(table, method.Step.Name, step, $"{table.Grain.Epoch}/{turn.Number}", iterator);
+        var stream = new OpenStream(table, method.Step.Name, step, $"{table.Grain.Epoch}/{turn.Number}", iterator) { IsForReader = turn.IsForReader };
         table.Add(stream);
         return stream;
     }
