@@ -64,6 +64,9 @@ public sealed class GrainQuery : IAsyncEnumerable<GrainEntry>
     /// <summary>Includes each grain's state as JSON.</summary>
     public GrainQuery WithState(bool enabled = true) => With(new(Spec) { StateForm = enabled ? StateForm.Json : StateForm.Omitted });
 
+    /// <summary>Limits the query to the part of each state that the reader role may see.</summary>
+    internal GrainQuery ForReader() => With(new(Spec) { ForReader = true });
+
     /// <summary>Returns the first results, and reads no more than it needs.</summary>
     public IAsyncEnumerable<GrainEntry> Take(int count) => ReadAsync(EntryOf, count);
 

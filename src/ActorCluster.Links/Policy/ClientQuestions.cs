@@ -37,6 +37,7 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
         var isWatch = question.KvRequest is { OpCase: KvRequest.OpOneofCase.Watch } || question.ObserverPoll is not null;
         var isAuditedByHandler = question.AccessRequest is not null || question.RepairRequest is not null;
         var reply = await answer(isAuditedByHandler ? peer with { Name = admission.Caller.Name } : peer, question).ConfigureAwait(false);
+        if (admission.Caller.Role < AccessRole.Writer) reply = StackTraces.Remove(reply);
         if (reply.DeadLetterReply?.Summary is { } summary) reply.DeadLetterReply.Summary = admission.Caller.Filter(summary);
         if (admission.Caller.Limits is not null) reply.Routes?.KindAliases.Clear();
         if (reply.ObserverBatch is { } batch) admission.Caller.Filter(batch);

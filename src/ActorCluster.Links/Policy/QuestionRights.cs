@@ -90,6 +90,10 @@ public static class QuestionRights
         // Collections can hold redacted fields.
         question.RepairRequest?.ReadCollection?.Restricted |= role < AccessRole.Operator;
         question.TransferRequest?.Restricted |= role < AccessRole.Operator;
+
+        // The state of a workflow holds the messages of its exceptions. A query is immutable, and its caller may use it again.
+        question.RepairRequest?.Inspect?.ForReader |= role < AccessRole.Writer;
+        if (role < AccessRole.Writer && question.GrainQueryRequest is { Query: { } query } page) page.Query = new(query) { ForReader = true };
         if ((question.GrainRequest ?? question.BlockRequest?.Call) is { } request)
             (request.Call ??= new GrainCall()).OnlyReads |= role < AccessRole.Writer;
     }

@@ -32,7 +32,8 @@ sealed class GrainQueriesService(GrpcApi api) : GrainQueries.GrainQueriesBase
     Task<T> RunAsync<T>(IMessage request, string kind, ServerCallContext context, Func<GrainQuery, CancellationToken, Task<T>> run) where T : class =>
         api.ReadAsync(request, context, async ct =>
         {
-            var (reply, failure) = await GrainQueryOperations.RunAsync(api.Admin, kind, grains => run(grains, ct)).ConfigureAwait(false);
+            var (reply, failure) = await GrainQueryOperations.RunAsync(api.Admin, context.GetHttpContext(), kind, grains => run(grains, ct))
+                .ConfigureAwait(false);
             return reply ?? throw GrpcErrors.Of(failure!);
         });
 

@@ -40,7 +40,7 @@ sealed class GrainQueriesHandler(IAdminQueries node, Deadlines deadlines)
     {
         var (view, failure) = deadlines.TryRead(http, out var timeout) is { } invalid
             ? (null, invalid)
-            : await GrainQueryOperations.RunAsync(node, kind, grains => run(grains, http.Request.Query, deadlines.After(timeout)));
+            : await GrainQueryOperations.RunAsync(node, http, kind, grains => run(grains, http.Request.Query, deadlines.After(timeout)));
         if (failure is not null) await JsonResponse.WriteAsync(http, failure);
         else await JsonResponse.WriteAsync(http, StatusCodes.Status200OK, view, (json, v) => JsonSerializer.Serialize(json, v, ListedGrainView.Json));
     }

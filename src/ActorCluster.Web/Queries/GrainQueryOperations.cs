@@ -1,6 +1,7 @@
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
+using ActorCluster.Web.Access;
 using ActorCluster.Web.Admin;
 
 namespace ActorCluster.Web.Queries;
@@ -10,13 +11,13 @@ static class GrainQueryOperations
 {
     public static AccessRight RightOf(string kind, bool scans) => new(scans ? AccessRole.Operator : AccessRole.Reader, AccessScope.Kinds, kind);
 
-    public static async Task<(T? Result, Failure? Failure)> RunAsync<T>(IAdminQueries node, string kind, Func<GrainQuery, Task<T>> run)
-        where T : class
+    public static async Task<(T? Result, Failure? Failure)> RunAsync<T>(
+        IAdminQueries node, HttpContext http, string kind, Func<GrainQuery, Task<T>> run) where T : class
     {
         if (node.ListGrains(kind) is not { } grains) return (null, Failures.NotExecuted(ErrorCode.NotAMember, "this node is starting"));
         try
         {
-            return (await run(grains), null);
+            return (await run(HttpRights.IsOfReader(http) ? grains.ForReader() : grains), null);
         }
         catch (FormatException e)
         {

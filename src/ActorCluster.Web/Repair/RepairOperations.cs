@@ -18,6 +18,7 @@ sealed class RepairOperations(IAdminQueries node)
             return Fail(ErrorCode.InvalidArgument, "some nodes of the cluster cannot inspect or repair grains; finish the upgrade");
         (request.By, request.From) = (caller?.Name ?? "", $"{http.Connection.RemoteIpAddress}:{http.Connection.RemotePort}");
         request.Inspect?.Restricted |= caller is { Role: not AccessRole.Operator };
+        request.Inspect?.ForReader |= caller is { Role: AccessRole.Reader };
         request.ReadCollection?.Restricted |= caller is { Role: not AccessRole.Operator };
         return client.SendAsync(request, idempotencyKey, deadline);
     }

@@ -7,7 +7,7 @@ namespace ActorCluster.Web.Workflows;
 sealed partial class WorkflowsHandler
 {
     public ValueTask ChangeManyAsync(WorkflowRequest request) => RespondWithBodyAsync(request, (body, ct) =>
-        GrainQueryOperations.RunAsync(admin, request.Kind, async all =>
+        GrainQueryOperations.RunAsync(admin, request.Http, request.Kind, async all =>
         {
             // A filter or a dry run in the body would otherwise be ignored.
             if (!body.IsEmpty) throw new FormatException("The request has a body; pass the action and the filter as query parameters");

@@ -15,16 +15,16 @@ sealed partial class WorkflowsHandler
         var enough = deadlines.After(timeout / 2);
         var counts = new WorkflowCountsView[names.Count];
         var options = new ParallelOptions { MaxDegreeOfParallelism = CountedAtOnce, CancellationToken = http.RequestAborted };
-        await Parallel.ForAsync(0, names.Count, options, async (i, _) => counts[i] = await CountByStatusAsync(names[i], enough, ct));
+        await Parallel.ForAsync(0, names.Count, options, async (i, _) => counts[i] = await CountByStatusAsync(http, names[i], enough, ct));
         return counts;
     }
 
     /// <summary>A workflow that cannot be counted reports its error, and does not hide the others.</summary>
-    async Task<WorkflowCountsView> CountByStatusAsync(string name, CancellationToken enough, CancellationToken ct)
+    async Task<WorkflowCountsView> CountByStatusAsync(HttpContext http, string name, CancellationToken enough, CancellationToken ct)
     {
         var statuses = Enum.GetValues<InstanceStatus>();
         var replies = await Task.WhenAll(statuses.Select(status =>
-            GrainQueryOperations.RunAsync(admin, WorkflowKinds.KindOf(name), all => CountStatusAsync(all, status, enough, ct))));
+            GrainQueryOperations.RunAsync(admin, http, WorkflowKinds.KindOf(name), all => CountStatusAsync(all, status, enough, ct))));
         var counted = replies.Select(reply => reply.Result).OfType<StatusCount>().ToList();
         return new(
             name,

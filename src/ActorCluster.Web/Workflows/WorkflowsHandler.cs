@@ -28,7 +28,8 @@ sealed partial class WorkflowsHandler(IKvOperations node, IAdminQueries admin, D
     });
 
     public ValueTask ListAsync(WorkflowRequest request) => RespondAsync(request.Http, ct => GrainQueryOperations.RunAsync(
-        admin, request.Kind, async all => JsonOf(await request.ReadPageAsync(request.Filter(time.GetUtcNow()).Select(all), ct))));
+        admin, request.Http, request.Kind,
+        async all => JsonOf(await request.ReadPageAsync(request.Filter(time.GetUtcNow()).Select(all), ct))));
 
     public ValueTask DescribeAsync(WorkflowRequest request) =>
         RespondAsync(request.Http, ct => ReadAsync(request, "DescribeWorkflow", new { }, (view, _) => JsonOf(view), ct));

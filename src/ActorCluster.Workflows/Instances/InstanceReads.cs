@@ -24,7 +24,7 @@ sealed class InstanceReads(WorkflowGrain grain)
             if (State.HasEnded) grain.DeactivateOnIdle();
         }
 
-        return new Description { State = State.WithoutJournal(), End = State.HasEnded ? grain.Journal.At(State.EndPosition) : null };
+        return Shown(new Description { State = State.WithoutJournal(), End = State.HasEnded ? grain.Journal.At(State.EndPosition) : null });
     }
 
     public IMessage ReadHistory(ReadHistory read)
@@ -37,14 +37,14 @@ sealed class InstanceReads(WorkflowGrain grain)
             entry.Context.Clear();
         }
 
-        return new History { Workflow = grain.Name, Id = grain.Identity, State = State.WithoutJournal(), Entries = { entries } };
+        return Shown(new History { Workflow = grain.Name, Id = grain.Identity, State = State.WithoutJournal(), Entries = { entries } });
     }
 
     public async Task<IMessage> ReadUpdateAsync(ReadUpdate read)
     {
         Rejections.Valid("id", () => WorkflowLimits.CheckedName(read.Id, "ID"));
         if (read.Wait) await grain.WaitForRunnerAsync(() => !grain.Updates.Read(read.Id).IsInProgress);
-        return grain.Updates.Read(read.Id);
+        return Shown(grain.Updates.Read(read.Id));
     }
 
     /// <summary>A query gets a replay of its own, so it sees only what has committed, and cannot disturb the runner.</summary>
@@ -54,7 +54,7 @@ sealed class InstanceReads(WorkflowGrain grain)
         if (State.Status == Status.NotStarted) throw grain.NotFound();
         var code = grain.Code ?? throw grain.Conflict($"has version {State.Version}, which its node lacks; deploy that version, or retry later");
         await WaitForEarlierSignalsAsync();
-        if (State.Status == Status.Paused) throw grain.Conflict($"is paused, so it cannot serve a query: {State.Reason}");
+        if (State.Status == Status.Paused) throw grain.Conflict($"is paused, so it cannot serve a query: {Shown(State.Reason)}");
         using var slot = await grain.Host.Queries.AcquireAsync(grain.Name, ct);
         var scope = new ExecutionScope(grain, code);
         try
@@ -65,7 +65,7 @@ sealed class InstanceReads(WorkflowGrain grain)
                 IsStrict = grain.Host.IsStrict,
             };
             foreach (var entry in grain.Journal.All()) execution.Apply(entry);
-            if (execution.Fault is { } fault) throw grain.Conflict($"cannot be replayed for a query: {fault}");
+            if (execution.Fault is { } fault) throw grain.Conflict($"cannot be replayed for a query: {Shown(fault)}");
             return new QueryResult { Value = Rejections.Valid("query", () => execution.Query(query)) };
         }
         finally
@@ -91,7 +91,7 @@ sealed class InstanceReads(WorkflowGrain grain)
         var waiting = PageOf(open.Values.Select(WithCheckpoint));
         var later = grain.Inbox.All().Where(signal => signal.Number > request.AfterSignal).OrderBy(signal => signal.Number).ToList();
         var signals = PageOf(later.Select(signal => signal.ToMessage()));
-        return new Inspection
+        return Shown(new Inspection
         {
             State = State.WithoutJournal(),
             Waiting = { waiting },
@@ -99,8 +99,12 @@ sealed class InstanceReads(WorkflowGrain grain)
             Signals = { signals },
             HasMoreSignals = signals.Count < later.Count,
             SignalNames = { names },
-        };
+        });
     }
+
+    static IMessage Shown(IMessage reply) => WorkflowGrain.IsForReader ? ReaderViews.Of(reply) : reply;
+
+    static string Shown(string error) => WorkflowGrain.IsForReader ? ReaderViews.Hidden : error;
 
     static List<T> PageOf<T>(IEnumerable<T> items) where T : IMessage
     {

@@ -25,7 +25,7 @@ sealed partial class Entry
     };
 }
 
-sealed partial class InstanceState
+sealed partial class InstanceState : IPartlyHiddenState
 {
     public bool HasEnded => Status >= Status.Completed;
 
@@ -36,6 +36,8 @@ sealed partial class InstanceState
     public bool IsOnlyRemembered => HasExpired && Status == Status.NotStarted;
 
     public InstanceState WithoutJournal() => new(this) { ShortJournal = ByteString.Empty };
+
+    IMessage IPartlyHiddenState.ForReader() => ReaderViews.Of(this);
 
     public bool Discards(Entry entry) => (Restarts.Count > 0 && IsRestarted(entry)) || (Retries.Count > 0 && IsRetried(entry));
 

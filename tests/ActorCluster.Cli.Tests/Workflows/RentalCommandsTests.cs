@@ -18,11 +18,12 @@ public sealed class RentalCommandsTests(RentalCluster cluster) : IClassFixture<R
         Assert.Equal("3\n", extended.Succeeded());
         (await RunAsync("update", "rental", "updated", "Extend", """{"Days":0}""")).FailedWith(ActorCtl.Failed, "was rejected: An extension");
         (await RunAsync("update", "rental", "updated", "Extend", """{"Days":13}""", "--update-id", "13")).FailedWith(ActorCtl.Failed, "has failed");
+        (await RunAsync("update-result", "rental", "updated", "13")).FailedWith(ActorCtl.Failed, "No car is free");
 
         _line.Variables["ACTORCLUSTER_TOKEN"] = cluster.Tokens["reader"];
         Assert.Equal("30\n", await DoneAsync("query", "rental", "updated", "GetPrice"));
         Assert.Contains("\"result\":3", await DoneAsync("update-result", "rental", "updated", extended.Errors.Trim().Split(' ')[^1], "--json"));
-        (await RunAsync("update-result", "rental", "updated", "13")).FailedWith(ActorCtl.Failed, "No car is free");
+        (await RunAsync("update-result", "rental", "updated", "13")).FailedWith(ActorCtl.Failed, "has failed: The text is hidden");
         (await RunAsync("update-result", "rental", "updated", "14")).FailedWith(ActorCtl.Failed, "was not submitted");
         Assert.Contains("""Custom:   {"Customer":"ann","Days":3}""", await DoneAsync("show", "rental", "updated"));
         Assert.Matches("Update  Extend  ID 13", await DoneAsync("history", "rental", "updated"));

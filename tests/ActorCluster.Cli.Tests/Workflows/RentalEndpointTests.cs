@@ -34,7 +34,8 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
         await PostAsync("/rental/bad/update/Extend", """{"Dyas":1}""").ReturnsAsync(409, "Dyas");
         await PostAsync("/rental/bad/update/Shorten").ReturnsAsync(409, "Shorten");
         await GetAsync("/rental/bad/updates/none").ReturnsAsync(200, "\"status\":\"Rejected\"");
-        await GetAsync("/rental/bad/updates/13").ReturnsAsync(200, "No car is free");
+        await GetAsync("/rental/bad/updates/13", "writer").ReturnsAsync(200, "No car is free");
+        await GetAsync("/rental/bad/updates/13").ReturnsAsync(200, "The text is hidden");
         await GetAsync("/rental/bad/updates/other?wait").ReturnsAsync(404, "was not submitted");
     }
 
@@ -101,7 +102,7 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
         foreach (var id in ids) await PostAsync($"/refund/{id}/start", """{"Customer":"batch"}""").ReturnsAsync(200);
         await PostAsync("/refund/other/start", """{"Customer":"other"}""").ReturnsAsync(200);
         foreach (var id in ids.Append("other")) await cluster.UntilStatusAsync("refund", id, WorkflowStatus.Failed);
-        await GetAsync("/refund/b1").ReturnsAsync(200, "\"message\":\"No reply.\"");
+        await GetAsync("/refund/b1", "writer").ReturnsAsync(200, "\"message\":\"No reply.\"");
         await PostAsync("/refund?businessKey=batch&action=cancel").ReturnsAsync(200, """{"instances":[],"failures":[]}""");
         await PostAsync($"{path}&dryRun").ReturnsAsync(200, """{"instances":["b1","b2","b3","b4","b5"],"failures":[]}""");
 

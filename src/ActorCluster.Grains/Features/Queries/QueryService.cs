@@ -160,6 +160,7 @@ sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, D
                 Conditions = { plan.Residual },
                 StateForm = query.StateForm,
                 EnumNames = query.EnumNames,
+                ForReader = query.ForReader,
                 MessageType = query.MessageType,
                 ClassName = query.ClassName,
                 ClassFullName = query.ClassFullName,

@@ -8,6 +8,7 @@ using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Features.Repair;
 
@@ -46,9 +47,14 @@ sealed class GrainInspector(
         if (grain.IdleSinceMs > 0 && ExpirySweeper.TimeToLiveMs(node, hosts, kind) is > 0 and var ttl) details.ExpiresMs = grain.IdleSinceMs + ttl;
         if (grain.Version > 0)
         {
-            var (converted, unreadable) = await conversions.ConvertAsync(kind, grain, null, deadline, request.Inspect.EnumNames);
+            var (converted, unreadable) = await conversions.ConvertAsync(kind, grain, null, deadline, request.Inspect);
             details.StateJson = (converted?.Result ?? StateCodec.AsJson(grain.State))?.ToStringUtf8() ?? "";
             details.StateError = unreadable?.Message ?? "";
+            if (converted is { ShownState.IsEmpty: false }) details.State = converted.ShownState;
+
+            // Only the kind's code can determine which of these bytes a reader may see.
+            if (request.Inspect.ForReader && details.StateJson.Length == 0 && hosts.CheckRedaction(kind, readsProtobuf: true) is not null)
+                details.State = ByteString.Empty;
         }
 
         if (!details.Restricted) details.LastException = await LastFaultAsync(new GetLastFault { Kind = kind, Identity = identity }, deadline);

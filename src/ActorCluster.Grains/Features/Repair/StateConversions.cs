@@ -6,6 +6,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Features.Repair;
 
@@ -24,7 +25,7 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
 
     /// <summary>Converts a stored state to JSON or, if there is a replacement, converts that to the bytes to store.</summary>
     public async ValueTask<(ConvertedState? State, Failure? Failure)> ConvertAsync(
-        string kind, StoredGrain stored, ReplaceState? replacement, CancellationToken ct, bool enumNames = false)
+        string kind, StoredGrain stored, ReplaceState? replacement, CancellationToken ct, InspectGrain? inspect = null)
     {
         var (reply, failure) = await AskAsync(stored.StateVersion);
         // After a rollback, no node knows the stored version. An older node explains that, and can still replace the state.
@@ -34,7 +35,7 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
         ValueTask<(LinkMessage?, Failure?)> AskAsync(uint stateVersion)
         {
             var request = RequestOf(kind, stored);
-            (request.Replace, request.EnumNames) = (replacement, enumNames);
+            (request.Replace, request.EnumNames, request.ForReader) = (replacement, inspect?.EnumNames == true, inspect?.ForReader == true);
             var timeout = node.Options.RequestTimeout;
 
             // A reader can do without the code, for example while the application has scaled to zero, so it does not wait until its deadline.
@@ -81,7 +82,12 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
         try
         {
             if (request is { Replace: null, Migrate: false })
-                return new() { ConvertedState = new() { Result = request.EnumNames ? codec.ToJsonWithEnumNames(stored) : codec.ToJson(stored) } };
+            {
+                var shown = request.ForReader ? codec.ForReader(stored) : null;
+                var json = request.EnumNames ? codec.ToJsonWithEnumNames(shown ?? stored) : codec.ToJson(shown ?? stored);
+                return new() { ConvertedState = new() { Result = json, ShownState = shown?.State ?? ByteString.Empty } };
+            }
+
             var state = request.Replace is { } replace ? codec.FromJson(replace.Json.Memory, replace.AllowUnknown, stored) : codec.Migrate(stored);
             return new LinkMessage
             {

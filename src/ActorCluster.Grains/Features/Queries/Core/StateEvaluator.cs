@@ -80,6 +80,8 @@ sealed class StateEvaluator
         var stored = new StoredGrain(grain.State, Epoch.None, grain.Version) { StateVersion = grain.StateVersion };
         try
         {
+            // The conditions must not see more than the result, or they would reveal the rest.
+            if (_query.ForReader) stored = _codec.ForReader(stored) ?? stored;
             var state = _codec.Read(stored);
             return Array.TrueForAll(_tests, test => test(state)) ? new(grain) { State = Convert(stored, state) } : null;
         }

@@ -33,6 +33,8 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
 
     static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
 
+    bool HidesParts => !StoresJson && Read(StoredGrain.New) is IPartlyHiddenState;
+
     GraphSerializer Serializer => field ??= GrainJsonAttribute.SerializerOf(prototype.GetType(), Purpose.State);
 
     EditableJson Editable => new(Serializer.Catalog, prototype.Model.JsonType!);
@@ -59,6 +61,12 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
     /// <summary>Migrates and deserializes a stored state.</summary>
     /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
     public object Read(StoredGrain stored) => Guarded(() => prototype.Model.Show(options.Read(stored, prototype).State));
+
+    /// <summary>Returns the part of a stored state that the reader role may see, or null if that is all of it.</summary>
+    /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
+    public StoredGrain? ForReader(StoredGrain stored) => HidesParts && Read(stored) is IPartlyHiddenState state
+        ? new StoredGrain(state.ForReader().ToByteString(), Epoch.None, stored.Version) { StateVersion = StateVersion }
+        : null;
 
     /// <summary>Returns the bytes that an activation would begin with.</summary>
     /// <exception cref="InvalidDataException">The kind cannot read the state, or cannot store the result.</exception>
