@@ -67,7 +67,8 @@ public sealed record ActorClusterClientOptions
 
     /// <summary>
     /// Gets the classes and records that <see cref="ActorClusterClient.Cluster"/> and the client's actors receive as JSON. A base class or an
-    /// interface stands for the types in its assembly that derive from it. If the list is empty, the client reads any type that a node sends.
+    /// interface stands for the types in its assembly that derive from it. The client adds the types that it sends or asks for, and
+    /// rejects all others, so list those that it subscribes to or requests as <see cref="object"/>.
     /// </summary>
     public IReadOnlyList<Type> MessageTypes { get; init; } = [];
 

@@ -14,6 +14,18 @@ static class ApplicationTypes
         (type.IsSealed || type.Assembly == typeof(object).Assembly ? [] : TypesOf(type.Assembly).Where(type.IsAssignableFrom)).Append(type)
             .Where(found => found is { IsAbstract: false, ContainsGenericParameters: false });
 
+    /// <summary>Returns the usual classes behind a collection interface, such as an array and a list for <c>IReadOnlyList</c>.</summary>
+    public static IEnumerable<Type> CollectionsFor(Type type)
+    {
+        Type[] collections = (type.IsInterface ? type.GenericTypeArguments : []) switch
+        {
+            [var item] => [item.MakeArrayType(), typeof(List<>).MakeGenericType(item), typeof(HashSet<>).MakeGenericType(item)],
+            [var key, var value] => [typeof(Dictionary<,>).MakeGenericType(key, value)],
+            _ => [],
+        };
+        return collections.Where(type.IsAssignableFrom);
+    }
+
     /// <summary>
     /// Returns the well-known protobuf files, and those in the entry assembly, in the given ones and in all that these reference. The search does
     /// not enter .NET or ActorCluster itself.

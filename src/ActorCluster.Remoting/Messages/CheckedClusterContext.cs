@@ -17,7 +17,7 @@ sealed class CheckedClusterContext(Cluster.Cluster cluster, IClusterContext inne
 
     public async Task<T?> RequestAsync<T>(ClusterIdentity clusterIdentity, object message, ISenderContext context, CancellationToken ct)
     {
-        if (_types.IsClient) _types.Learn(typeof(T));
+        _types.Learn(typeof(T));
         var request = Proto.MessageEnvelope.UnwrapMessage(message);
         if (request is PubSubBatch batch) Check(batch, clusterIdentity);
 
@@ -39,7 +39,6 @@ sealed class CheckedClusterContext(Cluster.Cluster cluster, IClusterContext inne
     /// <summary>A topic on this node would acknowledge a batch that its subscribers on other nodes cannot read.</summary>
     void Check(PubSubBatch batch, ClusterIdentity topic)
     {
-        if (_types.ReadsUnregisteredJson) return;
         foreach (var message in batch.Envelopes)
         {
             if (!WarnIfUnregistered(message) || cluster.MemberList.GetOtherMembers().Length == 0) continue;

@@ -49,7 +49,7 @@ static class MessageSerializers
     {
         public bool CanSerialize(object obj)
         {
-            if (types.IsClient) types.Learn(obj.GetType());
+            types.Learn(obj.GetType());
             return obj is IMessage;
         }
 
@@ -89,8 +89,7 @@ static class MessageSerializers
         public object Deserialize(ByteString bytes, string typeName)
         {
             if (bytes.Span is [Unwritten, ..]) return Reject(types, bytes.ToStringUtf8()[1..]);
-            var type = types.FindJson(typeName) ?? (types.ReadsUnregisteredJson ? Type.GetType(typeName) : null);
-            if (type is null) return Reject(types, types.Problems.NotRegistered(typeName));
+            if (types.FindJson(typeName) is not { } type) return Reject(types, types.Problems.NotRegistered(typeName));
             try
             {
                 return System.Text.Json.JsonSerializer.Deserialize(bytes.Span, type, Options)

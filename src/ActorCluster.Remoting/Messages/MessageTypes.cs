@@ -23,6 +23,7 @@ sealed partial class MessageTypes : IActorSystemExtension<MessageTypes>
     readonly IReadOnlyDictionary<string, MessageParser> _registeredWithRemote;
     readonly ConcurrentDictionary<string, MessageParser> _protobuf = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<string, Type> _json = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<Type, bool> _learned = new();
 
     /// <summary>The search runs at the first unknown message, so that an application without any does not start more slowly.</summary>
     readonly Lazy<bool> _search;
@@ -54,21 +55,23 @@ sealed partial class MessageTypes : IActorSystemExtension<MessageTypes>
     /// <summary>Gets whether the application has its own serializers, which may carry types that are not registered here.</summary>
     public bool HasOtherSerializers { get; }
 
-    /// <summary>
-    /// Gets or sets whether unregistered JSON types are read where release 0.6.0 read them: on a client, and inside the batches of pub/sub.
-    /// </summary>
-    public bool ReadsUnregisteredJson { get; set; }
-
     public void Add(FileDescriptor file)
     {
         foreach (var message in file.MessageTypes) Add(message);
         foreach (var imported in file.Dependencies) Add(imported);
     }
 
-    /// <summary>Registers the file of a protobuf message that a client sends or expects, which need not be in its entry assembly.</summary>
+    /// <summary>
+    /// Registers a type that a client sends or asks for. A node learns none, because a message would then be readable on only some nodes.
+    /// </summary>
     public void Learn(Type type)
     {
-        if (DescriptorOf(type) is { } descriptor && !_protobuf.ContainsKey(descriptor.FullName)) Add(descriptor.File);
+        if (!IsClient || _learned.ContainsKey(type)) return;
+
+        // These say nothing about the application's messages.
+        var isGeneral = type == typeof(object) || type == typeof(Proto.MessageEnvelope);
+        foreach (var found in isGeneral ? [] : ApplicationTypes.WithSubtypes(type).Concat(ApplicationTypes.CollectionsFor(type))) Add(found);
+        _learned[type] = true;
     }
 
     public bool Contains(Type type) =>

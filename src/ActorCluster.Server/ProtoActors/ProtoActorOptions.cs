@@ -33,9 +33,6 @@ public sealed class ProtoActorOptions
             : throw new ArgumentOutOfRangeException(nameof(value), value, "Idle must be above zero, or Timeout.InfiniteTimeSpan.");
     } = Timeout.InfiniteTimeSpan;
 
-    /// <summary>Gets or sets whether the application has passed a callback to <c>AddProtoActors</c>.</summary>
-    internal bool IsConfigured { get; set; }
-
     internal List<ClusterKind> Kinds { get; } = [];
 
     internal List<FileDescriptor> Files { get; } = [];

@@ -76,7 +76,7 @@ public static class ProtoActorServices
             _isCreating = true;
             try
             {
-                var options = new ProtoActorOptions(services) { IsConfigured = registrations.Any(each => each.Configure is not null) };
+                var options = new ProtoActorOptions(services);
                 options.Assemblies.AddRange(classes.Where(each => each.Type.IsAssignableTo(typeof(IActor))).Select(each => each.Type.Assembly));
                 foreach (var (assembly, configure) in registrations)
                 {

@@ -83,7 +83,6 @@ sealed partial class ProtoClusterHost : IClusterProvider
         foreach (var kind in _setup.ProtoActors.Kinds.Concat(_configured)) _setup.Kinds.SetPlainIdle(kind.Name, _setup.ProtoActors.Idle);
         var hasOwnTopics = kinds.Exists(kind => kind.Name == TopicActor.Kind);
         if (!hasOwnTopics) kinds.Add(new ClusterKind(TopicActor.Kind, Props.FromProducer(() => new DurableTopic(runtime.Kv))));
-        Cluster.System.Extensions.GetRequired<MessageTypes>().ReadsUnregisteredJson = hasOwnTopics && !_setup.ProtoActors.IsConfigured;
         SetKinds(kinds);
     }
 

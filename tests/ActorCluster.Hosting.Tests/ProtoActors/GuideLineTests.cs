@@ -83,9 +83,10 @@ public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<G
     }
 
     [Fact]
-    public async Task A_client_of_an_earlier_release_still_reads_any_reply()
+    public async Task A_client_reads_a_reply_that_it_requests_as_object_if_it_lists_the_type()
     {
-        await using var client = await _hosts.ConnectAsync(new() { Messages = [WrappersReflection.Descriptor] });
+        await using var client = await _hosts.ConnectAsync(
+            new() { Messages = [WrappersReflection.Descriptor], MessageTypes = [typeof(Unregistered)] });
         Assert.IsType<Unregistered>(await client.Cluster.RequestAsync<object>("lenient", "lamp", "unregistered", Soon));
     }
 

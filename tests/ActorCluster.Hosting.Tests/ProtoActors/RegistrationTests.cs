@@ -57,7 +57,7 @@ public sealed class RegistrationTests
     public async Task An_application_with_its_own_topic_kind_keeps_its_messages_and_can_subscribe_before_the_node_starts()
     {
         ClusterKind topics = new(TopicActor.Kind, Props.FromProducer(() => new TopicActor(new EmptyKeyValueStore<Subscribers>())));
-        await using var hosts = new Hosts(1, services => services.AddProtoActors().AddGrain<Lamp>("lamp"))
+        await using var hosts = new Hosts(1, services => services.AddProtoActors(proto => proto.AddMessages(typeof(Dim))).AddGrain<Lamp>("lamp"))
         {
             Before = services => services.AddHostedService<WaitingCaller>().AddActorCluster(_ => { }, kinds: null, [topics]),
         };
