@@ -34,7 +34,7 @@ app.MapGet("/sales", (IGrainCaller grains, CancellationToken ct) => TypedResults
     grains.ReadTopicAsync(OrderWorkflow.Sales, from: 1, ct).Select(sale => OrderState.Parser.ParseFrom(sale.Message))));
 
 // The node's own endpoints: /cluster/health for Kubernetes, /cluster/metrics, /cluster/dashboard …
-// Anyone who can reach them can read and write everything, so expose only the routes above to customers.
+// Outside Development, a caller without one of the cluster's tokens gets no data from them.
 app.MapGroup("/cluster").MapActorCluster();
 
 // A stub payment service: it accepts one card number and fails every other request.

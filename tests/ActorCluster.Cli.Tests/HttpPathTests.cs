@@ -14,7 +14,8 @@ public sealed class HttpPathTests
     public async Task Grain_commands_reach_an_API_in_a_route_group()
     {
         var http = Ports.TakeAddress();
-        var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false", $"--urls=http://{http}"]);
+        var builder = WebApplication.CreateSlimBuilder(
+            ["--hostBuilder:reloadConfigOnChange=false", "--environment=Development", $"--urls=http://{http}"]);
         builder.Logging.ClearProviders();
         builder.Services.AddActorCluster(node =>
         {

@@ -138,14 +138,14 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
         return _http.SendAsync(request);
     }
 
-    /// <summary>Serves the API at the root, and under /cluster for signed-in users.</summary>
+    /// <summary>Serves the API at the root, which only Development allows, and under /cluster for signed-in users.</summary>
     public sealed class Application : IAsyncLifetime
     {
         readonly WebApplication _app;
 
         public Application()
         {
-            var builder = WebApplication.CreateSlimBuilder();
+            var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = "Development" });
             builder.WebHost.ConfigureKestrel(kestrel =>
             {
                 kestrel.Listen(IPAddress.Loopback, 0);

@@ -14,13 +14,14 @@ public sealed class ActorClusterRoutes
 {
     readonly IEndpointRouteBuilder _group;
     readonly NodeApi _api;
+    readonly OperatorPolicy _operators;
 
     /// <summary>The routes with a dedicated endpoint, by name. All other routes share the endpoints of <see cref="HttpApi.Paths"/>.</summary>
     readonly Dictionary<string, IEndpointConventionBuilder> _dedicated = new(StringComparer.Ordinal);
 
-    internal ActorClusterRoutes(IEndpointRouteBuilder group, NodeApi api)
+    internal ActorClusterRoutes(IEndpointRouteBuilder group, NodeApi api, OperatorPolicy operators)
     {
-        (_group, _api) = (group, api);
+        (_group, _api, _operators) = (group, api, operators);
         foreach (var path in HttpApi.Paths) Map(path, name: null, probe: null);
     }
 
@@ -46,7 +47,7 @@ public sealed class ActorClusterRoutes
         }
 
         var path = HttpApi.Paths.Single(candidate => candidate.Split('/')[1] == resource.Template.Split('/')[1]);
-        return _dedicated[name] = Map(path, name, probe);
+        return _dedicated[name] = OperatorPolicy.OfRoute(Map(path, name, probe));
     }
 
     IEndpointConventionBuilder Map(string path, string? name, AnonymousProbes.Probe? probe)
@@ -82,13 +83,25 @@ public sealed class ActorClusterRoutes
             return Task.CompletedTask;
         }
 
-        Task AnswerAsync(HttpContext http) => routes._api.Value.AnswerAsync(http, PrefixSegments(http));
+        async Task AnswerAsync(HttpContext http)
+        {
+            if (await routes._operators.AdmitsAsync(http).ConfigureAwait(false)) await ServeAsync(http).ConfigureAwait(false);
+            else if (AnonymousProbes.Find(RouteTable.Match(http, PrefixSegments(http)).Route?.Name) is { } health)
+                await WriteStatusAsync(http, health).ConfigureAwait(false);
+            else await routes._operators.RefuseAsync(http).ConfigureAwait(false);
+        }
 
         async Task AnswerProbeAsync(HttpContext http, AnonymousProbes.Probe opened)
         {
-            if (await AnonymousProbes.IsAuthorizedAsync(http).ConfigureAwait(false)) await AnswerAsync(http).ConfigureAwait(false);
-            else await http.RequestServices.GetRequiredService<AnonymousProbes>().WriteAsync(http, opened).ConfigureAwait(false);
+            var seesReport = await routes._operators.AdmitsAsync(http, isOpenedProbe: true).ConfigureAwait(false)
+                && await AnonymousProbes.IsAuthorizedAsync(http).ConfigureAwait(false);
+            await (seesReport ? ServeAsync(http) : WriteStatusAsync(http, opened)).ConfigureAwait(false);
         }
+
+        Task ServeAsync(HttpContext http) => routes._api.Value.AnswerAsync(http, PrefixSegments(http));
+
+        static Task WriteStatusAsync(HttpContext http, AnonymousProbes.Probe health) =>
+            http.RequestServices.GetRequiredService<AnonymousProbes>().WriteAsync(http, health);
 
         bool Accepts(HttpContext http)
         {

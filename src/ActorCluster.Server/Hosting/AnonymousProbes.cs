@@ -19,7 +19,13 @@ sealed class AnonymousProbes(ClusterNode node)
         new("GetLiveness", "/health/live", IsLiveness: true),
     ];
 
+    /// <summary>Upgrades wait for this route. Unlike the probes, it is not exempt from the application's policy.</summary>
+    static readonly Probe OfCluster = new("GetClusterHealth", "/health/cluster", IsLiveness: false);
+
     readonly NodeHealth _health = new(node.Name, new NodeOperations(node));
+
+    /// <summary>Returns the health check that a route serves, or null if it is another route.</summary>
+    public static Probe? Find(string? route) => All.Append(OfCluster).FirstOrDefault(probe => probe.Route == route);
 
     /// <summary>Returns whether the application's policy would admit the request if its endpoint had not been opened for probes.</summary>
     public static async Task<bool> IsAuthorizedAsync(HttpContext http)
@@ -39,7 +45,7 @@ sealed class AnonymousProbes(ClusterNode node)
 
     public Task WriteAsync(HttpContext http, Probe probe)
     {
-        var isGood = probe.IsLiveness || _health.Report().IsReady;
+        var isGood = probe.IsLiveness || (probe == OfCluster ? _health.Report().IsWhole : _health.Report().IsReady);
         http.Response.StatusCode = isGood ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         http.Response.Headers.CacheControl = "no-store";
         http.Response.ContentType = "application/json";

@@ -31,6 +31,16 @@ static class GrpcErrors
         _ => StatusCode.Unavailable,
     };
 
+    /// <summary>Rejects a call before it reaches its service, with the response that gRPC calls Trailers-Only.</summary>
+    public static void Write(HttpResponse response, Failure failure)
+    {
+        var error = Of(failure);
+        response.ContentType = "application/grpc";
+        response.Headers.GrpcStatus = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);
+        response.Headers.GrpcMessage = Uri.EscapeDataString(error.Status.Detail);
+        foreach (var trailer in error.Trailers) response.Headers[trailer.Key] = trailer.Value;
+    }
+
     public static RpcException Of(Failure failure)
     {
         var message = failure.Message.Length <= WebLimits.GrpcErrorLength ? failure.Message : failure.Message[..WebLimits.GrpcErrorLength] + "…";

@@ -28,9 +28,9 @@ public sealed class SlowStartTests : IDisposable
             (node.Name, node.Listen, node.Seeds, node.Expect) = ("n1", cluster, [cluster], 1);
             (node.Partitions, node.DataDirectory) = (1, _data.FullName);
         });
-        builder.Services.AddHostedService<NeedsStartedNode>();
+        builder.Services.AddAuthorization().AddHostedService<NeedsStartedNode>();
         await using var app = new TestApplication(builder, builder.Build);
-        ((WebApplication)app.Host).MapGroup("/cluster").MapActorCluster();
+        ((WebApplication)app.Host).MapGroup("/cluster").MapActorCluster().RequireAuthorization(policy => policy.RequireAssertion(_ => true));
         ((WebApplication)app.Host).MapGet("/hello", () => "hello");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{web}") };
 

@@ -155,8 +155,9 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
             builder.Logging.ClearProviders();
             builder.Services.AddSingleton<IIncomingGrainFilter>(this);
             builder.Services.AddActorCluster(builder.Configuration.GetSection("ActorCluster")).AddGrain<ShelfGrain>();
+            builder.Services.AddAuthorization();
             _host = builder.Build();
-            _host.MapActorCluster();
+            _host.MapActorCluster().RequireAuthorization(policy => policy.RequireAssertion(_ => true));
         }
 
         public string Address { get; } = Ports.TakeAddress();

@@ -210,8 +210,9 @@ public sealed partial class TypedGrainTests(TypedGrainTests.Bank bank) : IClassF
             builder.Services.AddSingleton<IIncomingGrainFilter, CurrencyFilter>().AddSingleton<IOutgoingGrainFilter, CurrencyFilter>();
             builder.Services.AddActorCluster(builder.Configuration.GetSection("ActorCluster")).AddGrain<AccountGrain>().AddGrain<WalletGrain>()
                 .AddGrain<GreeterActor>();
+            builder.Services.AddAuthorization();
             _host = builder.Build();
-            _host.MapGroup("/cluster").MapActorCluster();
+            _host.MapGroup("/cluster").MapActorCluster().RequireAuthorization(policy => policy.RequireAssertion(_ => true));
             _host.MapPost("/wallets/{owner}", (string owner, Coins coins, IGrainCaller grains) => grains.Wallet(owner).Put(coins));
         }
 

@@ -149,8 +149,9 @@ public sealed class UpcastTests(UpcastTests.Market market) : IClassFixture<Upcas
                 (node.Name, node.Listen, node.Seeds, node.Expect, node.Partitions) = ("n1", _address, [_address], 1, 1);
                 (node.DataDirectory, node.RequestTimeout) = (ActorClusterOptions.InMemory, TimeSpan.FromSeconds(60));
             });
+            builder.Services.AddAuthorization();
             _application = new TestApplication(builder, builder.Build);
-            ((WebApplication)_application.Host).MapActorCluster();
+            ((WebApplication)_application.Host).MapActorCluster().RequireAuthorization(policy => policy.RequireAssertion(_ => true));
         }
 
         public Sales Sales { get; } = new();

@@ -48,9 +48,14 @@ static class Startup
         /*AddHealthChecks*/
     }
 
+    static void Authorize(WebApplicationBuilder builder)
+    {
+        /*AddAuthorizationBuilder*/
+    }
+
     static void Map(WebApplication app)
     {
-        /*app.MapGroup*/
+        /*.MapActorCluster();*/
         /*api.Route*/
     }
 }

@@ -4,6 +4,7 @@ using TallyApp;
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<Breakpoints>();
 builder.Services.AddActorCluster(builder.Configuration.GetSection("ActorCluster"), UseOneTimeout).AddGrains();
+builder.Services.AddAuthorization();
 
 var app = builder.Build();
 app.MapGet("/tallies/{id}", (string id, IGrainCaller grains) => grains.Tally(id).Show());
@@ -11,7 +12,7 @@ app.MapPost("/tallies/{id}", (string id, IGrainCaller grains) => grains.Tally(id
 app.MapPost("/messages/{id}", (string id, IGrainCaller grains) => grains.Tally("sender").SendAdd(id));
 app.MapGet("/breakpoints", (Breakpoints breakpoints) => breakpoints.Hits);
 app.MapDelete("/breakpoints", (Breakpoints breakpoints) => breakpoints.Continue());
-app.MapGroup("/cluster").MapActorCluster();
+app.MapGroup("/cluster").MapActorCluster().RequireAuthorization(policy => policy.RequireAssertion(_ => true));
 app.Run();
 
 // A test shortens all of a handler's timeouts with one setting.

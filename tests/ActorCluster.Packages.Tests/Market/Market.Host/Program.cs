@@ -28,9 +28,10 @@ builder.Services
     .AddScoped<Visit>();
 if (builder.Configuration.GetValue<bool>("Market:IsCanary")) builder.Services.AddGrain<PreviewGrain>();
 builder.Services.AddSignalR().AddActorCluster();
+builder.Services.AddAuthorization();
 
 var app = builder.Build();
-app.MapGroup("/cluster").MapActorCluster();
+app.MapGroup("/cluster").MapActorCluster().RequireAuthorization(policy => policy.RequireAssertion(_ => true));
 app.MapHub<MarketHub>("/hub");
 app.MapChecks(() =>
 {
