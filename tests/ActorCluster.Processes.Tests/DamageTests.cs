@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Processes.Tests.Fixture;
 using Xunit.Abstractions;
@@ -112,6 +113,34 @@ public sealed class DamageTests(ITestOutputHelper log)
         cluster.Kill(cluster.Nodes[1]);
         foreach (var key in keys) await cluster.ReadsAsync(key, key);
         await cluster.WriteAsync(damaged, "d-after", "1");
+    }
+
+    /// <summary>The copy is what a crash at that time would have left, so only a leader can notice that it is old.</summary>
+    [Fact]
+    public async Task A_copy_of_a_directory_from_after_its_last_start_is_repaired_by_the_leader()
+    {
+        using var cluster = await ProcessCluster.StartAsync(partitions: 1, snapshotEntries: 10_000);
+        var (leader, victim) = await cluster.LeadersAsync();
+        var directory = victim.Settings.DataDirectory;
+        victim.Pause();
+
+        // File.Copy would fail on the node's locks.
+        using (var copying = Process.Start("cp", ["-R", directory, directory + "-old"])) await copying.WaitForExitAsync();
+        victim.Resume();
+        for (var key = 0; key < 5; key++) await cluster.WriteAsync(victim, $"late{key}", "1");
+        var (commit, _) = await cluster.ProgressAsync();
+        await cluster.EventuallyAsync(async () =>
+            (await victim.Http.GroupsAsync())?.Any(group => group.IsPartition && group.CommitIndex >= commit) == true ? null : "it lags");
+
+        cluster.Kill(victim);
+        victim.Wipe();
+        Directory.Move(directory + "-old", directory);
+        await cluster.RestoreAsync();
+        await cluster.WriteAsync(victim, "after", "1");
+
+        cluster.Kill(leader);
+        await cluster.WriteAsync(victim, "without-the-leader", "1");
+        await cluster.ReadsAsync("late4", "1");
     }
 
     [Fact]

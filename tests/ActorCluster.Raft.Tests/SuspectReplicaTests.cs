@@ -81,6 +81,43 @@ public sealed class SuspectReplicaTests
         Assert.Equal(isLost ? (0ul, 0L) : (5ul, 70L), (answer.ReadContext, answer.SentAt));
     }
 
+    [Fact]
+    public void A15_A_replica_that_lacks_what_it_has_acknowledged_is_suspect_until_the_leader_has_repaired_it()
+    {
+        var core = Start(suspicion: null);
+        core.Step(Heartbeat(commit: 5));
+        Assert.Contains("acknowledged entry 5", core.Suspicion?.Reason, StringComparison.Ordinal);
+
+        // The inquiry makes the leader forget the acknowledgments, so a restart must find the suspicion in the log by then.
+        var first = core.TakeReady();
+        var write = first.Write!;
+        Assert.Equal(core.Suspicion, write.Log.Suspected);
+        Assert.All(first.Messages, message => Assert.Equal(0ul, message.HeartbeatResponse.Inquiry));
+        core.Durable(write);
+        core.Step(Heartbeat(commit: 5));
+        var inquiry = Drain(core).Single().HeartbeatResponse.Inquiry;
+        Assert.NotEqual(0ul, inquiry);
+        Assert.False(Votes(core));
+
+        Assert.NotEqual(0ul, Answer(core, Append(core, inquiry, last: 5, entries: 4)).Inquiry);
+        Assert.Equal(0ul, Answer(core, Append(core, inquiry, last: 5, entries: 5)).Inquiry);
+        Assert.False(core.IsSuspect);
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A15_A_heartbeat_commits_no_entry_that_an_old_copy_has_in_place_of_the_acknowledged_one(ulong commitTerm, bool isSuspect)
+    {
+        var recovered = new RecoveredGroup(new GroupId(7), new HardState(2, default, 0), Members, null, [new Entry { Index = 1, Term = 2 }]);
+        var core = new RaftNode(new RaftConfig(new GroupId(7), Self), recovered, appliedIndex: 0, new Xoshiro256(1));
+        core.Step(Heartbeat(commit: 1, commitTerm));
+        Assert.Equal((isSuspect, isSuspect ? 0ul : 1ul), (core.IsSuspect, core.CommitIndex));
+    }
+
+    static RaftMessage Heartbeat(ulong commit, ulong commitTerm = 0) =>
+        new() { Group = 7, From = 1, To = Self.Value, Term = 3, Heartbeat = new Heartbeat { LeaderCommit = commit, CommitTerm = commitTerm } };
+
     static RaftNode Start(Suspicion? suspicion, NodeUid vote = default, bool leases = false)
     {
         var recovered = new RecoveredGroup(new GroupId(7), new HardState(3, vote, 0), Members, Snapshot: null, [], suspicion);

@@ -151,6 +151,10 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
         Membership = new MembershipService(
             system, Links, Identity, options, StartCoordinator, parts, time, Chance(), loggers, _nodes, () => Raft!.ForgetAsync(GroupId.Coordinator));
         Watch(Membership.Failed);
+        Membership.Changed += members =>
+        {
+            if (members.Capability >= Capabilities.RecordedLogEnd) _storage.Log.KeepEndFile();
+        };
         Provider = new ActorClusterProvider(Membership, time, loggers);
     }
 

@@ -1,5 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Storage;
 
 namespace ActorCluster.Raft.Core;
 
@@ -78,10 +79,13 @@ sealed class Following(
         if (priorities.NoteHighest((int)heartbeat.Priority)) timer.Restart();
 
         // The leader caps the commit index at what this replica acknowledged, but a suspect replica may have lost those entries.
-        Invariant.Check(
-            suspicion.IsSuspect || heartbeat.LeaderCommit <= log.LastIndex,
-            $"this node has acknowledged entry {heartbeat.LeaderCommit}, but its log ends at {log.LastIndex}: its data directory is a copy, "
-                + $"or was restored from an old one, or its disk has lost synced writes. Empty this directory so that the node gets a new identity");
+        if (!suspicion.IsSuspect && Lacks(heartbeat.LeaderCommit, heartbeat.CommitTerm))
+        {
+            suspicion.Raise(new Suspicion(
+                $"this node has acknowledged entry {heartbeat.LeaderCommit}, but its log lacks it: its data directory was restored from an old "
+                    + "copy, or its disk has lost synced writes"));
+        }
+
         if (!suspicion.IsSuspect) log.CommitTo(heartbeat.LeaderCommit);
         var asleep = heartbeat.Sleep != 0 && sleep.Agrees(heartbeat.LeaderCommit);
 
@@ -124,6 +128,11 @@ sealed class Following(
     /// </summary>
     void Acknowledge(NodeUid leader, ulong match) =>
         writes.Promise(outbox.NewMessage(leader, new AppendResponse { Success = true, MatchIndex = match }));
+
+    /// <summary>Returns whether the log lacks a committed entry. An old copy of the log may have a replaced entry at that index.</summary>
+    /// <param name="index">The index of the entry.</param>
+    /// <param name="term">Its term, or 0 if the leader has compacted the entry or runs a release that does not send the term.</param>
+    bool Lacks(ulong index, ulong term) => index > log.LastIndex || index > log.Committed && term != 0 && !log.Matches(index, term);
 
     void Reject(ulong prev, NodeUid from)
     {

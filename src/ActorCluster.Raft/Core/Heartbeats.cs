@@ -42,6 +42,7 @@ sealed class Heartbeats(RaftConfig config, TickClock clock, RaftLog log, Members
             var heartbeat = new Heartbeat
             {
                 LeaderCommit = commit,
+                CommitTerm = log.TermAt(commit) ?? 0,
                 ReadContext = readContext,
                 Sleep = sleepAttempt,
                 Priority = priority,

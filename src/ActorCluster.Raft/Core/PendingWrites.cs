@@ -42,7 +42,8 @@ sealed class PendingWrites(
         || roleState.Term != _handed.Term
         || roleState.Vote != _handed.Vote
         || snapshot.ToInstall is not null
-        || suspicion.TrustIsUnwritten;
+        || suspicion.TrustIsUnwritten
+        || suspicion.Unwritten is not null;
 
     /// <summary>Gets a value that indicates whether the disk has been stalled for too long for this replica to lead.</summary>
     public bool AreStalled => _writes.TryPeek(out var oldest) && clock.Now - oldest.HandedAtTick >= config.StalledWriteTicks;
@@ -56,11 +57,14 @@ sealed class PendingWrites(
         if (!AreNeeded) return null;
         var hardState = new HardState(roleState.Term, roleState.Vote, log.Committed);
         var content = new LogWrite(
-            config.Group, hardState == _handed ? null : hardState, log.HandOut(), snapshot.ToInstall, Trusted: suspicion.TrustIsUnwritten);
+            config.Group, hardState == _handed ? null : hardState, log.HandOut(), snapshot.ToInstall, Trusted: suspicion.TrustIsUnwritten)
+        {
+            Suspected = suspicion.Unwritten,
+        };
         var write = new StorageWrite(++_count, content, hardState, log.LastIndex, log.LastTerm) { HandedAtTick = clock.Now };
         _handed = hardState;
         snapshot.IsGivenOut();
-        suspicion.TrustIsWritten();
+        suspicion.IsWritten();
         _writes.Enqueue(write);
         _newest = write;
         return write;
@@ -94,6 +98,7 @@ sealed class PendingWrites(
             _writes.TryDequeue(out var oldest) && oldest == write,
             $"write {write.Sequence} of {config.Group} became durable out of order");
         _durable = write.HardState;
+        if (write.Log.Suspected is not null) suspicion.BeginInquiry();
         if (write.ReachesTo > log.Durable)
         {
             // Invariant: unless part of the write was truncated since, the log entry at the write's last index is the one that was written.
@@ -145,8 +150,8 @@ sealed class PendingWrites(
                 break;
 
             case RaftMessage.BodyOneofCase.VoteResponse when !promise.VoteResponse.PreVote:
-                if (promise.Term != roleState.Term) return false;
-                Invariant.Check(!suspicion.IsSuspect, $"a suspect replica votes in term {promise.Term}");
+                // A leader may have reported a loss since the vote was granted.
+                if (promise.Term != roleState.Term || suspicion.IsSuspect) return false;
                 Invariant.Check(
                     _durable.Term == promise.Term && _durable.Vote.Value == promise.To,
                     $"voting for {new NodeUid(promise.To)} in term {promise.Term}, durable {_durable}");

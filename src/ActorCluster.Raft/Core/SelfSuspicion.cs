@@ -4,9 +4,9 @@ using ActorCluster.Raft.Storage;
 namespace ActorCluster.Raft.Core;
 
 /// <summary>
-/// Tracks whether this replica is suspect, which means that part of its log was damaged and it may lack entries that it acknowledged. A suspect
-/// replica acts only as a follower. It does not vote or campaign, and the leader does not count it toward a quorum, until it has every entry that it
-/// may have had.
+/// Tracks whether this replica is suspect, which means that it may lack entries that it acknowledged: part of its log was damaged, or a leader has
+/// reported such an entry. A suspect replica acts only as a follower. It does not vote or campaign, and the leader does not count it toward a quorum,
+/// until it has every entry that it may have had.
 /// </summary>
 /// <remarks>
 /// At startup, the replica generates a random inquiry id, so that no older message can be mistaken for the response. The leader of its term responds
@@ -23,17 +23,22 @@ sealed class SelfSuspicion
     /// </summary>
     ulong? _completeAt;
 
+    readonly IRandomSource _random;
+
     public SelfSuspicion(Suspicion? reason, IRandomSource random)
     {
-        Reason = reason;
-        if (reason is not null) Inquiry = random.NextUInt64() | 1;
+        (Reason, _random) = (reason, random);
+        if (reason is not null) BeginInquiry();
     }
 
     /// <summary>Gets the reason why this replica may have lost state that it acknowledged, or null if it is not suspect.</summary>
     public Suspicion? Reason { get; private set; }
 
-    /// <summary>Gets the inquiry id that the leader must respond to, or 0 if this replica is not suspect.</summary>
+    /// <summary>Gets the inquiry id that the leader must respond to, or 0 if this replica's log does not record a suspicion.</summary>
     public ulong Inquiry { get; private set; }
+
+    /// <summary>Gets the suspicion that has arisen while the replica was running and is not recorded in its log yet, or null.</summary>
+    public Suspicion? Unwritten { get; private set; }
 
     /// <summary>Gets a value that indicates whether the replica is trusted again but has not recorded that in its log yet.</summary>
     public bool TrustIsUnwritten { get; private set; }
@@ -45,6 +50,15 @@ sealed class SelfSuspicion
     /// one. A leader must then not treat its responses as evidence that no other leader exists, for either reads or leases.
     /// </summary>
     public bool RemembersItsTerm => Reason is not { TermIsLost: true };
+
+    /// <summary>Makes a trusted replica suspect.</summary>
+    public void Raise(Suspicion reason) => (Reason, Unwritten, TrustIsUnwritten) = (reason, reason, false);
+
+    /// <summary>
+    /// Starts to request the leader's last index. The suspicion must be durable, because the inquiry makes the leader forget what this replica has
+    /// acknowledged, and nothing would then reveal the loss after a restart.
+    /// </summary>
+    public void BeginInquiry() => Inquiry = _random.NextUInt64() | 1;
 
     /// <summary>Records the last index that the leader had at or after the time it received the inquiry.</summary>
     public void TakeAnswer(AppendRequest request)
@@ -69,5 +83,5 @@ sealed class SelfSuspicion
         TrustIsUnwritten = true;
     }
 
-    public void TrustIsWritten() => TrustIsUnwritten = false;
+    public void IsWritten() => (TrustIsUnwritten, Unwritten) = (false, null);
 }

@@ -62,6 +62,7 @@ sealed class StatusReport(
     void NoteTrust()
     {
         if (_isSuspect && !core.IsSuspect) RaftLogging.Trusted(logger, core.Group, core.Leader);
+        if (!_isSuspect && core.Suspicion is { } suspicion) RaftLogging.Suspect(logger, core.Group, suspicion);
         _isSuspect = core.IsSuspect;
     }
 

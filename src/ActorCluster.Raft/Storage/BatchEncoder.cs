@@ -30,6 +30,7 @@ sealed class BatchEncoder
         long size = 4 * LogFormat.RecordHeaderBytes + sizeof(ulong);
         if (write.Snapshot is { } snapshot) size += snapshot.CalculateSize();
         if (write.Config is { } config) size += config.CalculateSize();
+        if (write.Suspected is { } suspicion) size += LogFormat.RecordHeaderBytes + Encoding.UTF8.GetMaxByteCount(suspicion.Reason.Length);
         for (var i = 0; i < write.Entries.Count; i++) size += LogFormat.RecordHeaderBytes + write.Entries[i].Payload.Length;
         return size;
     }

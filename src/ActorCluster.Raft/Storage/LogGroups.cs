@@ -30,6 +30,9 @@ sealed class LogGroups(VoteCopy votes) : IDisposable
         }
     }
 
+    /// <inheritdoc cref="VoteCopy.Digest"/>
+    public ulong VotesDigest => votes.Digest;
+
     public GroupTail this[GroupId group] => _tails[group];
 
     /// <summary>Takes ownership of the groups that recovery has read.</summary>
@@ -73,6 +76,7 @@ sealed class LogGroups(VoteCopy votes) : IDisposable
 
         if (!_tails.TryGetValue(write.Group, out var tail)) tail = Create(write, batch);
         if (write.Trusted && tail.Suspicion is not null) Trust(tail, batch);
+        if (write.Suspected is { } suspicion) batch.Suspicion(tail.Group, tail.Suspicion = suspicion);
         if (write.HardState is { } state) TakeHardState(tail, state, batch);
         if (write.Snapshot is { } snapshot) TakeSnapshot(tail, snapshot, batch);
         TakeEntries(tail, write.Entries, batch, segment);

@@ -6,10 +6,10 @@ namespace ActorCluster.Raft.Storage;
 /// <summary>
 /// Reads the log without modifying it. Unreadable data is either a torn tail of unsynced writes, which must be truncated, or damage to durable data.
 /// The batches distinguish the two: each records the position that was durable when it was written, so unreadable bytes before a position that any
-/// readable batch records are damage. The last synced batch is protected in this way only if something was written after it. After damage, reading
-/// resumes at the next intact record or batch. <see cref="RecoveredLogs"/> determines what the groups have lost.
+/// readable batch records are damage. So is anything that is missing before the position in the <see cref="LogEndFile"/>, which also protects the
+/// last batch. After damage, reading resumes at the next intact record or batch. <see cref="RecoveredLogs"/> determines what the groups have lost.
 /// </summary>
-sealed class LogRecovery(IFileSystem files, string directory, VoteCopy? votes)
+sealed class LogRecovery(IFileSystem files, string directory, VoteCopy? votes, LogPosition? recordedEnd)
 {
     readonly RecoveredLogs _logs = new(votes);
     LogPosition? _horizon;
@@ -57,6 +57,9 @@ sealed class LogRecovery(IFileSystem files, string directory, VoteCopy? votes)
 
             ReplaySegment(sequences[i], isOldest: i == first, next: i == sequences.Count - 1 ? null : sequences[i + 1]);
         }
+
+        if (recordedEnd is { } end && End < end)
+            Lose(End.Segment, End.Offset, $"the log ends here, but it was durable up to offset {end.Offset} of {LogFormat.SegmentName(end.Segment)}");
     }
 
     /// <inheritdoc cref="RecoveredLogs.Finish"/>
@@ -96,7 +99,20 @@ sealed class LogRecovery(IFileSystem files, string directory, VoteCopy? votes)
 
         if (isHead && next is null) Lose(sequence, LogFormat.SectorBytes, "the table of groups at its head cannot be read");
         End = new LogPosition(sequence, offset);
-        if (next is null) HasTornTail = HasAnythingBehind(reader, offset);
+        if (next is not null) return;
+        HasTornTail = HasAnythingBehind(reader, offset);
+        if (EndsWithinBatch(reader, sequence, offset)) Lose(sequence, offset, $"the file is truncated at {reader.Length}");
+    }
+
+    /// <summary>
+    /// Returns whether the file ends within the batch before or after the given offset. No crash causes that, because a segment has its whole length
+    /// before it gets its name.
+    /// </summary>
+    static bool EndsWithinBatch(SegmentReader reader, ulong sequence, long offset)
+    {
+        var rest = reader.Length - offset;
+        if (rest < LogFormat.SectorBytes) return rest != 0;
+        return !TryReadBatchStart(reader, sequence, offset, out _, out var length, out _) && length > rest;
     }
 
     /// <summary>Reads the header of the segment being replayed. A damaged header does not cause the loss of any record.</summary>
@@ -152,11 +168,11 @@ sealed class LogRecovery(IFileSystem files, string directory, VoteCopy? votes)
         return true;
     }
 
-    /// <summary>Returns whether the data at an offset was once durable, according to a later batch.</summary>
+    /// <summary>Returns whether the data at an offset was once durable, according to a later batch or the recorded end.</summary>
     bool WasDurable(SegmentReader reader, ulong sequence, long offset)
     {
         // A segment gets its final name only after its head is durable.
-        if (offset == LogFormat.SectorBytes) return true;
+        if (offset == LogFormat.SectorBytes || new LogPosition(sequence, offset) < recordedEnd) return true;
         _horizon ??= FindHorizon(reader, sequence, offset);
         return new LogPosition(sequence, offset) < _horizon;
     }

@@ -35,4 +35,8 @@ public sealed record LogWrite(
     bool Trusted = false,
     string? Forgotten = null,
     string? SnapshotLost = null,
-    bool Delete = false);
+    bool Delete = false)
+{
+    /// <summary>Gets the reason why the replica has become suspect while it was running, or null. It keeps the log that it has.</summary>
+    internal Suspicion? Suspected { get; init; }
+}

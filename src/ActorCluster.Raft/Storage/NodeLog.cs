@@ -23,14 +23,19 @@ public sealed class NodeLog : INodeLog
     readonly SegmentWriter _writer = new();
     readonly LogGroups _groups;
     readonly OldSegments _old;
+    readonly LogEndFile? _endFile;
+
+    /// <summary>The end of the last batch that has records. A later seal is not part of the recorded end, because its loss is harmless.</summary>
+    LogPosition? _recordsEnd;
 
     /// <summary>Whether nothing was appended since the log last recorded that all of it is durable.</summary>
     bool _isSealed;
 
     Exception? _failure;
 
-    NodeLog(SegmentFiles segments, VoteCopy votes, NodeLogOptions options)
+    NodeLog(SegmentFiles segments, VoteCopy votes, LogEndFile? endFile, NodeLogOptions options)
     {
+        _endFile = endFile;
         _options = options;
         _segments = segments;
         _groups = new LogGroups(votes);
@@ -66,13 +71,18 @@ public sealed class NodeLog : INodeLog
     /// </summary>
     /// <exception cref="LogDamagedException">The damage is so extensive that a group cannot be identified. Nothing was changed.</exception>
     /// <exception cref="UnsupportedFormatException">The log has an unsupported format version. Nothing was changed.</exception>
-    public static NodeLog Open(IFileSystem files, string directory, NodeLogOptions? options = null)
+    public static NodeLog Open(IFileSystem files, string directory, NodeLogOptions? options = null) =>
+        Open(files, directory, options, endFile: null);
+
+    /// <summary>Opens the log, and compares it with the record of its end. The log takes ownership of that file.</summary>
+    /// <exception cref="FileDamagedException">The log has lost its end together with votes. Nothing was changed.</exception>
+    internal static NodeLog Open(IFileSystem files, string directory, NodeLogOptions? options, LogEndFile? endFile)
     {
         options ??= new NodeLogOptions();
         files.CreateDirectory(directory);
         var sequences = SegmentsOf(files, directory);
         var votes = VoteCopy.Open(files, Path.Combine(directory, VotesDirectory));
-        var log = new NodeLog(new SegmentFiles(files, directory, options), votes, options);
+        var log = new NodeLog(new SegmentFiles(files, directory, options), votes, endFile, options);
         try
         {
             if (sequences.Count == 0)
@@ -81,8 +91,9 @@ public sealed class NodeLog : INodeLog
                 return log;
             }
 
-            var recovery = new LogRecovery(files, directory, votes);
+            var recovery = new LogRecovery(files, directory, votes, endFile?.Found?.Position);
             recovery.Run(sequences);
+            endFile?.ThrowIfVotesAreLost(recovery.End, votes, directory);
             log.Recovered = recovery.ToGroups();
             log.Damages = [.. recovery.Damages, .. votes.Damages];
             log.GoOn(recovery);
@@ -132,6 +143,7 @@ public sealed class NodeLog : INodeLog
         {
             _writer.Sync();
             _groups.CopyVotes();
+            RecordEnd();
             if (_groups.MayRelease) ReleaseSegments();
         }
         catch (Exception e)
@@ -146,9 +158,12 @@ public sealed class NodeLog : INodeLog
         CheckUsable();
         Sync();
         _segments.FreeDeleted();
-        if (_isSealed) return;
         try
         {
+            RecordEnd();
+            _endFile?.Sync();
+            if (_isSealed) return;
+
             // Write an empty batch that records the current durable position, so that damage to the last nonempty batch can also be distinguished
             // from a torn tail.
             if (_writer.End.Offset + LogFormat.SectorBytes > _segments.LengthOf(_writer.End.Segment)) return;
@@ -176,7 +191,11 @@ public sealed class NodeLog : INodeLog
         _writer.Dispose();
         _segments.Dispose();
         _groups.Dispose();
+        _endFile?.Dispose();
     }
+
+    /// <inheritdoc cref="LogEndFile.Keep"/>
+    internal void KeepEndFile() => _endFile?.Keep();
 
     /// <summary>Clears <see cref="Recovered"/> after another component has taken ownership of its contents.</summary>
     internal void ReleaseRecovered() => Recovered = [];
@@ -227,6 +246,13 @@ public sealed class NodeLog : INodeLog
     {
         _writer.Write();
         _isSealed = false;
+        _recordsEnd = _writer.End;
+    }
+
+    /// <summary>Updates the record of the log's end. Invariant: this is called only when all batches and the vote copy are durable.</summary>
+    void RecordEnd()
+    {
+        if (_recordsEnd is { } end) _endFile?.Write(new RecordedEnd(end, _groups.VotesDigest));
     }
 
     /// <summary>
@@ -240,6 +266,11 @@ public sealed class NodeLog : INodeLog
         if (recovery.Damages.Count > 0) Rewrite(recovery.Damages);
         else ResumeLastSegment(recovery);
         _groups.CopyAllVotes();
+
+        // A rewritten log may end before the old record, which must not survive a power loss.
+        _recordsEnd = recovery.Damages.Count > 0 ? _writer.End : recovery.End;
+        RecordEnd();
+        _endFile?.Sync();
     }
 
     void ResumeLastSegment(LogRecovery recovery)

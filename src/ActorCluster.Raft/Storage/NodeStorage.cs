@@ -61,7 +61,7 @@ public sealed class NodeStorage : IDisposable
                     + "empty the whole directory so that the node rejoins as a new node");
         }
 
-        var log = NodeLog.Open(files, logDirectory, options);
+        var log = NodeLog.Open(files, logDirectory, options, new LogEndFile(files, dataDirectory));
         try
         {
             var snapshots = new SnapshotStore(files, snapshotDirectory);

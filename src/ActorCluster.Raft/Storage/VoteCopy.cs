@@ -33,6 +33,7 @@ sealed class VoteCopy : IDisposable
     int _pairs;
     bool _dirty;
     bool _headerIsDamaged;
+    ulong? _digest;
 
     VoteCopy(string path, IStorageFile file)
     {
@@ -42,6 +43,9 @@ sealed class VoteCopy : IDisposable
 
     /// <summary>Gets the damage that was found. Damaged parts are rewritten if the log is intact.</summary>
     public List<LogDamage> Damages { get; } = [];
+
+    /// <summary>Gets a hash of every group's term and vote.</summary>
+    public ulong Digest => _digest ??= HashVotes();
 
     /// <summary>Opens the vote copy, creating it if it is missing.</summary>
     /// <exception cref="UnsupportedFormatException">The file has an unsupported format version.</exception>
@@ -124,7 +128,7 @@ sealed class VoteCopy : IDisposable
         }
 
         _slots[group] = slot;
-        _dirty = true;
+        (_dirty, _digest) = (true, null);
     }
 
     public void Remove(GroupId group)
@@ -132,7 +136,7 @@ sealed class VoteCopy : IDisposable
         if (!_slots.Remove(group, out var slot)) return;
         _file.Write(PlaceOf(slot.Pair, second: false), new byte[PairBytes]);
         _free.Add(slot.Pair);
-        _dirty = true;
+        (_dirty, _digest) = (true, null);
     }
 
     public void Sync()
@@ -155,6 +159,14 @@ sealed class VoteCopy : IDisposable
         files.Rename(path + UnfinishedExtension, path);
         files.SyncDirectory(directory);
         return copy;
+    }
+
+    ulong HashVotes()
+    {
+        var hash = uint.MaxValue;
+        foreach (var (group, slot) in _slots)
+            hash = BitOperations.Crc32C(BitOperations.Crc32C(BitOperations.Crc32C(hash, group.Value), slot.Record.Term), slot.Record.Vote.Value);
+        return hash;
     }
 
     void WriteHeader()

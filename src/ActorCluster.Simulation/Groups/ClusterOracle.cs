@@ -74,6 +74,7 @@ sealed class ClusterOracle(SwarmOptions options, Coverage coverage)
     /// <summary>Checks log matching (Raft paper, figure 3) when a core requests a write, by induction over (index, term).</summary>
     public void Written(GroupId group, RaftNode core, LogWrite write)
     {
+        Check(write.Suspected is null, group, $"{core.Self} has forgotten an entry without noticing it at its start: {write.Suspected}");
         Model(core.Self, group).Append(write);
         if (write.Trusted) Trusted(group, core);
         if (write.Entries.Count == 0 || !options.CheckInside) return;

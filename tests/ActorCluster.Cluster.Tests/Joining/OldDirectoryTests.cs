@@ -50,9 +50,7 @@ public sealed class OldDirectoryTests
             await using var node = await cluster.StartNodeAsync(2);
             await Task.WhenAny(node.Failed, node.Joined).WaitAsync(Soon);
             Assert.False(node.Joined.IsCompletedSuccessfully, $"incarnation {node.Membership.Incarnation} was admitted");
-
-            // The coordinator's replica may notice before membership does.
-            var failure = await Assert.ThrowsAnyAsync<Exception>(() => node.Failed.WaitAsync(Soon));
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => node.Failed.WaitAsync(Soon));
             Assert.Contains("its data directory is a copy, or was restored from an old one", failure.Message, StringComparison.Ordinal);
         }
     }

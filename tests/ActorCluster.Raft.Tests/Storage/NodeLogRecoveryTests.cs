@@ -133,16 +133,13 @@ public class NodeLogRecoveryTests
 
         for (var cut = start; cut < end; cut++)
         {
-            // Lose everything from this offset, both as zeros in a preallocated file and as a shorter file.
-            foreach (var length in new[] { whole.Length, cut })
-            {
-                var torn = whole.AsSpan(0, length).ToArray();
-                torn.AsSpan(cut).Clear();
-                var disk = DiskWith(torn);
-                Assert.Equal(before, ReadBack(disk, SmallSegments));
-                using (var log = NodeLog.Open(disk, StorageTestData.Directory, SmallSegments)) log.AppendAndSync(Append(G2, Entries(5, 5, 4)));
-                Assert.EndsWith("5/4/Command/" + $"{StableHash.Of("5/4"):x}", ReadBack(disk, SmallSegments), StringComparison.Ordinal);
-            }
+            // The file is preallocated, so a crash leaves zeros. A shorter file is damage (see TruncatedFileTests).
+            var torn = whole.ToArray();
+            torn.AsSpan(cut).Clear();
+            var disk = DiskWith(torn);
+            Assert.Equal(before, ReadBack(disk, SmallSegments));
+            using (var log = NodeLog.Open(disk, StorageTestData.Directory, SmallSegments)) log.AppendAndSync(Append(G2, Entries(5, 5, 4)));
+            Assert.EndsWith("5/4/Command/" + $"{StableHash.Of("5/4"):x}", ReadBack(disk, SmallSegments), StringComparison.Ordinal);
         }
         Assert.Equal(after, ReadBack(DiskWith(whole), SmallSegments));
     }

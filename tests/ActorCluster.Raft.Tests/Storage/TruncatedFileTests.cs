@@ -69,6 +69,31 @@ public class TruncatedFileTests
         Assert.NotNull(again.Recovered.Single().Suspicion);
     }
 
+    /// <summary>A log from before capability level 11 has no record of its end. A cut exactly between two batches then leaves no trace.</summary>
+    [Fact]
+    public void A9_A_last_segment_that_ends_within_a_batch_is_not_taken_for_a_torn_tail()
+    {
+        using (var log = NodeLog.Open(_disk, StorageTestData.Directory, SmallSegments))
+        {
+            log.AppendAndSync(Create(G1));
+            log.AppendAndSync(Append(G1, Entries(1, 3, 1, payloadChars: 300)));
+        }
+
+        var (path, votes) = (_disk.LastSegment(), _disk.ReadFile(VotesFile));
+        var whole = _disk.ReadFile(path);
+
+        // The last batch takes three sectors, after the header, the table and the first batch.
+        for (var length = (3 * 512) + 1; length < 6 * 512; length += length % 512 == 1 ? 511 : 1)
+        {
+            var disk = new SimDisk(new Xoshiro256(1));
+            disk.CreateDirectory(VotesDirectory);
+            disk.WriteFile(VotesFile, votes);
+            disk.WriteFile(path, whole.AsSpan(0, length));
+            using var log = NodeLog.Open(disk, StorageTestData.Directory, SmallSegments);
+            Assert.Contains($"truncated at {length}", log.Recovered.Single().Suspicion?.Reason, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public void A8_A_second_copy_of_votes_that_ends_within_a_sector_is_reported_but_partly_reserved_space_is_not()
     {

@@ -153,6 +153,9 @@ public static class Capabilities
     /// <summary>The level from which a data directory records the last incarnation that it has announced.</summary>
     internal const uint AnnouncedIncarnations = 11;
 
+    /// <summary>The level from which a data directory records the end of its log.</summary>
+    internal const uint RecordedLogEnd = 11;
+
     /// <summary>The level from which the ID of a new cluster ends with the time at which it formed.</summary>
     internal const uint DatedClusters = 11;
 

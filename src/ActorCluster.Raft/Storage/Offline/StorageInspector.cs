@@ -20,7 +20,8 @@ public static class StorageInspector
         var records = new SortedDictionary<ulong, int>();
         var groupsOf = new SortedDictionary<ulong, SortedSet<ulong>>();
         using var votes = VoteCopy.OpenToRead(files, Path.Combine(directory, NodeLog.VotesDirectory));
-        var recovery = new LogRecovery(files, directory, votes)
+        using var end = new LogEndFile(files, dataDirectory);
+        var recovery = new LogRecovery(files, directory, votes, end.Found?.Position)
         {
             Observer = (place, header) =>
             {
