@@ -52,7 +52,9 @@ public class BankTests(ITestOutputHelper output)
                 if (!run.IsCompleted) output.WriteLine(await faults.HappenAsync(Pause));
             }
 
-            return await run;
+            var result = await run;
+            await Eventually.HoldsAsync(ProcessCluster.Patience, () => ClusterHealth.FindProblemAsync(nodes));
+            return result;
         }
         catch
         {

@@ -23,7 +23,10 @@ public sealed class MoveTests(ITestOutputHelper output)
         {
             cluster.Kill(victim);
             await load.MakesProgressAsync(20, BackWithin);
-            await cluster.RestartAsync(victim);
+
+            // The cluster is healthy only when the moves have ended, and the next kill must come before that.
+            cluster.Start(victim);
+            await cluster.HealthyAsync(victim);
         }
 
         await cluster.EventuallyAsync(async () =>
@@ -42,6 +45,7 @@ public sealed class MoveTests(ITestOutputHelper output)
 
             return null;
         });
+        await cluster.ServesAsync();
         output.WriteLine(await load.JudgeAsync());
     }
 

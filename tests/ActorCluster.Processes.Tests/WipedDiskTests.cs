@@ -24,6 +24,8 @@ public sealed class WipedDiskTests
             Assert.True(response.Value == key, $"{key}: {response}");
         }
 
+        await ClusterHealth.AssertShowsLossesAsync(cluster.Nodes);
+
         // One of three voters remains in each old group. The wiped node's vote would form a majority, so it must not vote.
         var last = cluster.Nodes.Single(n => n != leader && n != wiped);
         cluster.Kill(leader);
@@ -61,6 +63,7 @@ public sealed class WipedDiskTests
                 ? null
                 : $"replicas are {string.Join("; ", partitions)}";
         });
+        await cluster.ServesAsync();
 
         cluster.Kill(leader);
         foreach (var key in keys)

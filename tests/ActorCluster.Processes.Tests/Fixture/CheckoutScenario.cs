@@ -150,6 +150,7 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
     {
         network!.Isolate(nodes.Index().Single(host => host.Item == node).Index);
         await _load.ProgressAsync();
+        await ClusterHealth.AssertShowsLossesAsync(nodes, cutOff: node);
         network.Heal();
         await ReadyAsync();
     }
@@ -230,6 +231,6 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
             if (await node.Http.ProbeAsync("/health") is { } problem) return $"{node.Name} is not ready: {problem}";
         }
 
-        return null;
+        return await ClusterHealth.FindProblemAsync(nodes);
     });
 }

@@ -17,25 +17,31 @@ sealed class Faults(IReadOnlyList<NodeProcess> nodes, TestNetwork? network)
         {
             case 0:
                 node.Kill();
-                await Task.Delay(lasts);
+                await LastAsync();
                 node.Start();
                 return $"{node.Name} was killed";
             case 1:
                 node.Pause();
-                await Task.Delay(lasts);
+                await LastAsync();
                 node.Resume();
                 return $"{node.Name} was paused";
             case 2:
                 network!.Isolate(host);
-                await Task.Delay(lasts);
+                await LastAsync(cutOff: node);
                 network.Heal();
                 return $"{node.Name} was cut off";
             default:
                 var neighbour = (host + 1) % nodes.Count;
                 network!.Cut(host, neighbour);
-                await Task.Delay(lasts);
+                await LastAsync();
                 network.Heal();
                 return $"{node.Name} did not reach {nodes[neighbour].Name}";
+        }
+
+        async Task LastAsync(NodeProcess? cutOff = null)
+        {
+            await Task.Delay(lasts);
+            await ClusterHealth.AssertShowsLossesAsync(nodes, cutOff);
         }
     }
 }

@@ -106,7 +106,7 @@ sealed class ProcessCluster : IDisposable
         {
             if (start is not null) await start(cluster.Nodes);
             foreach (var node in cluster.Nodes) node.Start();
-            await cluster.ServesAsync();
+            await cluster.AreReadyAsync();
             return cluster;
         }
         catch
@@ -135,6 +135,7 @@ sealed class ProcessCluster : IDisposable
     /// <summary>Starts stopped nodes, resumes paused ones, and waits until all serve.</summary>
     public async Task RestoreAsync()
     {
+        await ClusterHealth.AssertShowsLossesAsync(Nodes);
         foreach (var node in Nodes)
         {
             node.Resume();
@@ -144,8 +145,16 @@ sealed class ProcessCluster : IDisposable
         await ServesAsync();
     }
 
+    /// <summary>Waits until the running nodes serve after a fault. If all nodes run, they must also report a healthy cluster again.</summary>
+    public async Task ServesAsync()
+    {
+        await ClusterHealth.AssertShowsLossesAsync(Nodes);
+        await EventuallyAsync(() => ClusterHealth.FindProblemAsync(Nodes));
+        await AreReadyAsync();
+    }
+
     /// <summary>Waits until every running node says that it serves and all agree on one leader of every group.</summary>
-    public Task ServesAsync() => EventuallyAsync(async () =>
+    Task AreReadyAsync() => EventuallyAsync(async () =>
     {
         foreach (var node in Running)
         {
@@ -231,11 +240,13 @@ sealed class ProcessCluster : IDisposable
         node.Start();
     }
 
-    /// <summary>Starts it and waits until it serves.</summary>
+    /// <summary>Starts a node and waits until it serves. If all nodes run, they must also report a healthy cluster again.</summary>
     public async Task RestartAsync(NodeProcess node)
     {
+        await ClusterHealth.AssertShowsLossesAsync(Nodes);
         Start(node);
         await HealthyAsync(node);
+        await EventuallyAsync(() => ClusterHealth.FindProblemAsync(Nodes));
     }
 
     /// <summary>Waits until every running node shows the same members: exactly these nodes, at their current addresses, and all Up.</summary>
@@ -273,6 +284,7 @@ sealed class ProcessCluster : IDisposable
             if (shown?.Contains(state) != true) return $"{other.Name} shows {node.Name} as {string.Join(", ", shown ?? [])}, not as {state}";
         }
 
+        await ClusterHealth.AssertShowsLossesAsync(Nodes);
         return null;
     });
 

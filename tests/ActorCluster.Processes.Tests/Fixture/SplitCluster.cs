@@ -152,6 +152,7 @@ sealed class SplitCluster : IAsyncDisposable
     public async Task AssertStorageUndisturbedAsync()
     {
         await StorageHealthAsync();
+        await EventuallyAsync(() => ClusterHealth.FindProblemAsync(Storage));
         Assert.Equal(_initialStorage, await DescribeStorageAsync());
     }
 
