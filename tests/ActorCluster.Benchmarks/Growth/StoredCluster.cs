@@ -121,6 +121,7 @@ sealed class StoredCluster(GrowthRun run, CancellationToken ct) : IAsyncDisposab
         var probe = await Probe.DuringAsync(_cluster, () => _cluster.Client.Backups.TakeAsync(backup, ct: ct), ct);
         run.Add("backup", probe);
         run.Add("backup: duration, s", probe.WorkSeconds);
+        run.Add("as long without a backup", await Probe.DuringAsync(_cluster, () => Task.Delay(TimeSpan.FromSeconds(probe.WorkSeconds), ct), ct));
 
         await _cluster.DisposeAsync();
         _cluster = run.NewCluster(run.Nodes, run.Partitions, StatePlace.Disk);
