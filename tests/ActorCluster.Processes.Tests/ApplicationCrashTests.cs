@@ -163,7 +163,10 @@ public sealed class ApplicationCrashTests(ApplicationCrashTests.Storage storage,
     {
         var alarm = _cluster.Client.Alarm($"{prefix} {_number}.{number}");
         await alarm.Arm(seconds: 3, depth: 1);
-        Assert.Equal(1, await UntilAsync(alarm.Rings, rings => rings > 0));
+
+        // This wait spans all crashes and restarts, so it needs the cluster's limit.
+        await _cluster.EventuallyAsync(async () => await alarm.Rings() > 0 ? null : $"the reminder of {prefix} {number} has not run");
+        Assert.Equal(1, await alarm.Rings());
     }));
 
     Task WarnsAsync(string text) => UntilAsync(_cluster.StorageHealthAsync, health => health.Contains(text, StringComparison.Ordinal));
