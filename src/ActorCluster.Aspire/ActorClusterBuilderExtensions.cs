@@ -36,7 +36,7 @@ public static class ActorClusterBuilderExtensions
         // Exclude the launch profile, which would give all nodes the same port.
         builder.Add(name, nodes, port, configure, node => builder.AddProject<TProject>(node, project => project.ExcludeLaunchProfile = true)
             .WithHttpEndpoint()
-            .WithEnvironment("DOTNET_ENVIRONMENT", builder.Environment.EnvironmentName));
+            .WithEnvironmentOfAppHost());
 
     /// <summary>
     /// Adds a cluster that provides keys, tables and counters but hosts none of your grains. Its nodes run the <c>actorcluster-node</c> tool, which
@@ -70,6 +70,12 @@ public static class ActorClusterBuilderExtensions
                 .WithOtlpExporter();
         });
     }
+
+    /// <summary>A published container does not inherit the environment, because in Development the routes of MapActorCluster are open.</summary>
+    internal static IResourceBuilder<ProjectResource> WithEnvironmentOfAppHost(this IResourceBuilder<ProjectResource> node) =>
+        node.ApplicationBuilder.ExecutionContext.IsRunMode
+            ? node.WithEnvironment("DOTNET_ENVIRONMENT", node.ApplicationBuilder.Environment.EnvironmentName)
+            : node;
 
     static IResourceBuilder<ActorClusterResource> Add<T>(
         this IDistributedApplicationBuilder builder,

@@ -40,7 +40,7 @@ public static class ApplicationNodeBuilderExtensions
                 attached, new ApplicationNodeReadiness(node.Resource.Name, [.. storage.Select(member => member.GetEndpoint(Http))]));
             node.WithHttpEndpoint()
                 .WithHealthCheck(attached)
-                .WithEnvironment("DOTNET_ENVIRONMENT", builder.Environment.EnvironmentName)
+                .WithEnvironmentOfAppHost()
                 .WithEnvironment("ActorCluster__Storage", "false")
                 .WithEnvironment("ActorCluster__Name", node.Resource.Name)
                 .WithEnvironment("ActorCluster__Seeds", cluster.Resource.ConnectionStringExpression)

@@ -41,6 +41,25 @@ public sealed class AppHostTests : IDisposable
         Assert.Matches("book.*pen", await cart.Content.ReadAsStringAsync(Soon));
     }
 
+    [Theory]
+    [InlineData("run", "Development")]
+    [InlineData("publish", null)]
+    public async Task Only_a_node_on_this_machine_runs_in_Development(string operation, string? expected)
+    {
+        var builder = DistributedApplication.CreateBuilder(["--environment", "Development", "--operation", operation]);
+        builder.AddActorCluster<Projects.AppHost>("embedded", nodes: 1);
+        builder.AddActorCluster("store", nodes: 1).WithApplicationNodes<Projects.AppHost>("application", nodes: 1);
+
+        var nodes = builder.Resources.OfType<ProjectResource>().ToList();
+        Assert.Equal(2, nodes.Count);
+        foreach (var node in nodes)
+        {
+            var context = new EnvironmentCallbackContext(builder.ExecutionContext, node);
+            foreach (var variables in node.Annotations.OfType<EnvironmentCallbackAnnotation>()) await variables.Callback(context);
+            Assert.Equal(expected, context.EnvironmentVariables.GetValueOrDefault("DOTNET_ENVIRONMENT"));
+        }
+    }
+
     [Fact]
     public async Task The_cluster_runs_once_its_application_nodes_have_attached()
     {
