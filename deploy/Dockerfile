@@ -11,8 +11,10 @@ RUN dotnet publish src/ActorCluster.Cli -c Release --use-current-runtime --no-se
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /out/node /opt/actorcluster
 COPY --from=build /out/actorctl /opt/actorctl
-RUN install -d -o $APP_UID -g $APP_UID /data
+# A new volume takes its owner from its directory. compose.yaml creates the cluster's secret in /keys.
+RUN install -d -o $APP_UID -g $APP_UID /data /keys
 USER $APP_UID
+# With these addresses, the node starts only if ActorCluster__ClusterSecret names a file that this user can read.
 ENV ActorCluster__DataDirectory=/data \
     ActorCluster__Listen=0.0.0.0:4050 \
     ActorCluster__Http=0.0.0.0:8080

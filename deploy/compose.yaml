@@ -1,13 +1,14 @@
-# Three nodes with keys, tables and counters: docker compose -f deploy/compose.yaml up --build
-#   curl -X PUT --data-binary hello localhost:8081/v1/kv/greeting; curl localhost:8082/v1/kv/greeting
-# The nodes advertise n1:4050 and so on, which resolve only inside the container network. A client on the host must map those names:
-#   actorctl --seeds localhost:4051 --via n1:4050=localhost:4051,n2:4050=localhost:4052,n3:4050=localhost:4053 members
+# Three nodes with keys, tables and counters. "Docker Compose" in README.md has the commands that start and call them.
 # For an application with its own grains, see examples/Shop/compose.yaml
 name: actorcluster
 
-x-node: &node
+x-image: &image
   build: { context: .., dockerfile: deploy/Dockerfile }
   image: actorcluster:0.8.0
+
+x-node: &node
+  <<: *image
+  depends_on: { keys: { condition: service_completed_successfully } }
   restart: on-failure
   stop_grace_period: 30s
   mem_limit: 2g   # a quarter of this must hold RocksDB and the runtime; without a limit, each node assumes it has all the machine's memory
@@ -25,26 +26,34 @@ x-node: &node
 x-environment: &environment
   ActorCluster__Seeds: n1:4050,n2:4050,n3:4050
   ActorCluster__Expect: "3"
+  ActorCluster__ClusterSecret: /keys/secret
 
-# The ports are published on loopback only, because any caller that reaches them can read and write all data.
+# The ports are published on loopback only, because the HTTP API receives its tokens in plain text.
 services:
+  # Creates the cluster's secret at the first start, and keeps it afterward.
+  keys:
+    <<: *image
+    entrypoint: [dotnet, /opt/actorctl/actorctl.dll, secret, /keys]
+    network_mode: none
+    volumes: ["keys:/keys"]
   n1:
     <<: *node
     environment: { <<: *environment, ActorCluster__Name: n1, ActorCluster__Advertise: "n1:4050" }
-    volumes: ["n1:/data"]
+    volumes: ["n1:/data", "keys:/keys:ro"]
     ports: ["127.0.0.1:8081:8080", "127.0.0.1:4051:4050"]
   n2:
     <<: *node
     environment: { <<: *environment, ActorCluster__Name: n2, ActorCluster__Advertise: "n2:4050" }
-    volumes: ["n2:/data"]
+    volumes: ["n2:/data", "keys:/keys:ro"]
     ports: ["127.0.0.1:8082:8080", "127.0.0.1:4052:4050"]
   n3:
     <<: *node
     environment: { <<: *environment, ActorCluster__Name: n3, ActorCluster__Advertise: "n3:4050" }
-    volumes: ["n3:/data"]
+    volumes: ["n3:/data", "keys:/keys:ro"]
     ports: ["127.0.0.1:8083:8080", "127.0.0.1:4053:4050"]
 
 volumes:
+  keys:
   n1:
   n2:
   n3:

@@ -1,4 +1,4 @@
-# A fixed cluster of three nodes. For TLS, tokens, backups and scaling, use the chart in deploy/helm; .ci/checks/helm checks that the two agree.
+# A fixed cluster of three nodes. For backups and scaling, use the chart in deploy/helm; .ci/checks/helm checks that the two agree.
 apiVersion: v1
 kind: Service
 metadata:
@@ -74,11 +74,8 @@ spec:
             # Kubernetes 1.35 and later set this label. Without it, the text is empty, and the node reads the setting's list form instead.
             - { name: ActorCluster__Zone, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
             - { name: ActorCluster__Zone__0, value: default }
-            # For TLS (docs/guides/security.md), mount a secret at /tls with a server and client authentication certificate for actorcluster-nodes:
-            # - { name: ActorCluster__TlsCertificate, value: /tls/tls.crt }
-            # - { name: ActorCluster__TlsKey, value: /tls/tls.key }
-            # - { name: ActorCluster__TlsAuthority, value: /tls/ca.crt }
-            # - { name: ActorCluster__TlsMemberName, value: actorcluster-nodes }
+            # The secret gives the nodes mutual TLS, and every caller then needs a token (docs/guides/security.md).
+            - { name: ActorCluster__ClusterSecret, value: /cluster-secret/secret }
           ports:
             - { name: cluster, containerPort: 4050 }
             - { name: cluster-udp, containerPort: 4050, protocol: UDP }
@@ -90,7 +87,12 @@ spec:
           # The heap gets three quarters of the limit, and the rest must hold RocksDB and the runtime (docs/guides/operations.md).
           # Without a limit, it assumes it has all the machine's memory.
           resources: { requests: { cpu: 250m, memory: 2Gi }, limits: { memory: 2Gi } }
-          volumeMounts: [{ name: data, mountPath: /data }]
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: cluster-secret, mountPath: /cluster-secret, readOnly: true }
+      volumes:
+        # The pods wait until this Secret exists. kustomization.yaml has the commands that create it.
+        - { name: cluster-secret, secret: { secretName: actorcluster-keys, defaultMode: 0440, items: [{ key: secret, path: secret }] } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Gi } } }

@@ -34,16 +34,28 @@ zones:
   # DoNotSchedule keeps a pod Pending instead of crowding a zone. ScheduleAnyway only prefers an even spread.
   whenUnsatisfiable: DoNotSchedule
 
+tokens:
+  # Required: a Secret with the files of actorctl secret. It gives the nodes mutual TLS, and every caller then needs a token.
+  # The nodes get only its key "secret", application nodes only "application.token", and Prometheus only "reader.token".
+  secretName: ""
+  # Sets Tokens, which secretName implies from 0.8.0 on. It is needed with only tls.secretName, and while an image has an earlier release.
+  required: false
+
+# Serves every caller without a token. Use it while the callers of an open cluster get their tokens (deploy/README.md).
+insecure: false
+
 tls:
+  # Your own certificates, instead of those that follow from the secret.
   # A Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it. The certificate needs the usages serverAuth and clientAuth.
   secretName: ""
   memberName: ""   # a DNS name in the certificate; by default, RELEASE-nodes
-  http: false      # whether the standalone node's HTTP port uses the certificate too
+  http: false      # whether the standalone node's HTTP port uses TLS too, with either kind of certificate
 
-tokens:
-  # A Secret with the cluster secret in the key "secret". On a running cluster, set it first, and set required in a second upgrade.
-  secretName: ""
-  required: false
+# A PodMonitor, with which the Prometheus Operator scrapes the nodes. An application serves metrics only if it calls MapActorCluster.
+podMonitor:
+  enabled: false
+  applicationNodes: false   # whether to scrape those too
+  labels: {}                # those by which your Prometheus selects it
 
 # The continuous backup goes to either a claim or a URL.
 backup:
@@ -117,9 +129,9 @@ applicationNodes:
 
   # Required with tls.secretName: a Secret with tls.crt, tls.key and ca.crt. Its client certificate must not have the members' name.
   tlsSecretName: ""
-  # Required with tokens.required: a Secret whose key "token" has a token of the role application.
+  # A Secret whose key "token" has a token of the role application. By default, the nodes use application.token of tokens.secretName.
   tokenSecretName: ""
-  # Set this while your image uses ActorCluster 0.5.0, which rejects the settings ClaimsKinds and ApplicationTokenFile.
+  # Set this while your image uses ActorCluster 0.5.0, or with insecure, any release before 0.8.0. Those reject some of the chart's settings.
   olderImage: false
 
   autoscaling:
@@ -128,7 +140,7 @@ applicationNodes:
     maxReplicas: 10
     cpuPercent: 70   # the target, as a share of cpuRequest
     keda:
-      # A Prometheus server that scrapes the storage nodes. The chart then creates a ScaledObject of KEDA instead of a HorizontalPodAutoscaler.
+      # A Prometheus server that scrapes the storage nodes (podMonitor). The chart then creates a ScaledObject of KEDA instead of a HorizontalPodAutoscaler.
       prometheusUrl: ""
       # The labels that select this cluster's metrics there. One must be application, with the nodes' setting Application.
       labels: {}

@@ -33,6 +33,15 @@ the release uses server-side apply and the autoscaler has taken the field by cha
 {{- end }}
 {{- end }}
 
+{{/* Returns the name and the key of the Secret with the application nodes' token, or nothing. */}}
+{{- define "actorcluster.applicationToken" -}}
+{{- if .Values.applicationNodes.tokenSecretName -}}
+{ name: {{ quote .Values.applicationNodes.tokenSecretName }}, key: token }
+{{- else if .Values.tokens.secretName -}}
+{ name: {{ quote .Values.tokens.secretName }}, key: application.token }
+{{- end }}
+{{- end }}
+
 {{- define "actorcluster.applicationEnvironment" -}}
 {{- $nodes := .Values.applicationNodes -}}
 - { name: ActorCluster__Storage, value: "false" }
@@ -46,10 +55,14 @@ the release uses server-side apply and the autoscaler has taken the field by cha
 - { name: ActorCluster__ShutdownTimeout, value: {{ $nodes.shutdownSeconds }}s }
 - { name: DOTNET_SHUTDOWNTIMEOUTSECONDS, value: "{{ include "actorcluster.applicationStopSeconds" . }}" }
 {{- include "actorcluster.zoneAndTlsVariables" . }}
-{{- if and $nodes.tokenSecretName $nodes.olderImage }}
-- { name: ActorCluster__ApplicationToken, valueFrom: { secretKeyRef: { name: {{ quote $nodes.tokenSecretName }}, key: token } } }
-{{- else if $nodes.tokenSecretName }}
+{{- $token := include "actorcluster.applicationToken" . | fromYaml }}
+{{- if and $token $nodes.olderImage }}
+- { name: ActorCluster__ApplicationToken, valueFrom: { secretKeyRef: { name: {{ quote $token.name }}, key: {{ $token.key }} } } }
+{{- else if $token }}
 - { name: ActorCluster__ApplicationTokenFile, value: /token/token }
+{{- end }}
+{{- if and .Values.insecure (not $nodes.olderImage) }}
+- { name: ActorCluster__Insecure, value: "true" }
 {{- end }}
 {{- if not (or $nodes.olderImage (keys $nodes.settings | join " " | lower | splitList " " | has "claimskinds")) }}
 - { name: ActorCluster__ClaimsKinds, value: "true" }

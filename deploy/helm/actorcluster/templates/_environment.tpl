@@ -21,6 +21,9 @@
 {{- if .Values.tokens.required }}
 - { name: ActorCluster__Tokens, value: "true" }
 {{- end }}
+{{- if .Values.insecure }}
+- { name: ActorCluster__Insecure, value: "true" }
+{{- end }}
 {{- if .Values.backup.claimName }}
 - { name: ActorCluster__BackupTo, value: "/backups/{{ .Values.backup.folder | default .Release.Name }}" }
 {{- else if .Values.backup.url }}

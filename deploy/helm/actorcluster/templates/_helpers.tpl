@@ -10,7 +10,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{/* An upgrade that keeps this checksum restarts no pod. */}}
 {{- define "actorcluster.podChecksum" -}}
-{{ list .Chart.Version .Chart.AppVersion (omit .Values "replicas" "scaleDown" "storage" "applicationNodes" "mirror") | toJson | sha256sum }}
+{{ list .Chart.Version .Chart.AppVersion (omit .Values "replicas" "scaleDown" "storage" "applicationNodes" "mirror" "podMonitor") | toJson | sha256sum }}
 {{- end }}
 
 {{- define "actorcluster.serviceAccount" -}}
@@ -58,11 +58,12 @@ tolerations: {{ toJson .Values.tolerations }}
 {{- end }}
 {{- end }}
 
+{{/* The pod needs an fsGroup, because only that group can read the cluster's secret. */}}
 {{- define "actorcluster.secretVolumes" -}}
 {{- with .Values.tls.secretName }}
 - { name: tls, secret: { secretName: {{ quote . }} } }
 {{- end }}
 {{- with .Values.tokens.secretName }}
-- { name: cluster-secret, secret: { secretName: {{ quote . }}, items: [{ key: secret, path: secret }] } }
+- { name: cluster-secret, secret: { secretName: {{ quote . }}, defaultMode: 0440, items: [{ key: secret, path: secret }] } }
 {{- end }}
 {{- end }}

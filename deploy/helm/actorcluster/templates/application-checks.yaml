@@ -11,10 +11,13 @@
 {{- end }}
 
 {{- if ne (empty $values.tls.secretName) (empty $nodes.tlsSecretName) }}
-  {{- fail "Either all nodes use TLS or none does. Set both tls.secretName and applicationNodes.tlsSecretName, or neither." }}
+  {{- fail "Either all nodes have your own certificates or none does. Set both tls.secretName and applicationNodes.tlsSecretName, or neither." }}
 {{- end }}
-{{- if and $values.tokens.required (not $nodes.tokenSecretName) }}
+{{- if and $values.tokens.required (not $nodes.tokenSecretName) (not $values.tokens.secretName) }}
   {{- fail "tokens.required would reject the application nodes. Put a token of the role application into applicationNodes.tokenSecretName." }}
+{{- end }}
+{{- if and $values.tokens.secretName (not $nodes.tokenSecretName) }}
+  {{- include "actorcluster.requireKey" (list . "application.token") }}
 {{- end }}
 {{- range list $nodes.tlsSecretName $nodes.tokenSecretName | compact }}
   {{- if has . (list $values.tls.secretName $values.tokens.secretName) }}
@@ -48,6 +51,7 @@
 
 {{- $owned := list "storage" "applicationtoken" "applicationtokenfile" "name" "listen" "advertise" "http" "seeds" "datadirectory" "zone" }}
 {{- $owned = concat $owned (list "clustersecret" "tlscertificate" "tlskey" "tlsauthority" "tlsmembername" "httptls" "stopdelay" "shutdowntimeout") }}
+{{- $owned = append $owned "insecure" }}
 {{- range $name, $_ := $nodes.settings }}
   {{- if has (lower $name) $owned }}
     {{- fail (printf "applicationNodes.settings.%s is managed by the chart. Remove it, and see values.yaml for the values that you can set." $name) }}

@@ -1,6 +1,7 @@
 {{- if include "actorcluster.hasApplicationNodes" . }}
 {{- $nodes := .Values.applicationNodes }}
 {{- $name := print .Release.Name "-app" }}
+{{- $token := include "actorcluster.applicationToken" . | fromYaml }}
 {{- $selector := dict "matchLabels" (dict "app" $name) | toJson }}
 {{- $readinessPath := $nodes.http.readinessPath | default (print $nodes.http.pathPrefix "/health/ready") }}
 {{- $ready := dict "path" $readinessPath "port" "http" "scheme" "HTTP" | toJson }}
@@ -58,7 +59,7 @@ spec:
             {{- if $nodes.tlsSecretName }}
             - { name: tls, mountPath: /tls, readOnly: true }
             {{- end }}
-            {{- if $nodes.tokenSecretName }}
+            {{- if $token }}
             - { name: actorcluster-token, mountPath: /token, readOnly: true }
             {{- end }}
             {{- include "actorcluster.items" $nodes.volumeMounts | indent 12 }}
@@ -66,8 +67,8 @@ spec:
         {{- with $nodes.tlsSecretName }}
         - { name: tls, secret: { secretName: {{ quote . }} } }
         {{- end }}
-        {{- with $nodes.tokenSecretName }}
-        - { name: actorcluster-token, secret: { secretName: {{ quote . }}, items: [{ key: token, path: token }] } }
+        {{- with $token }}
+        - { name: actorcluster-token, secret: { secretName: {{ quote .name }}, items: [{ key: {{ .key }}, path: token }] } }
         {{- end }}
         {{- include "actorcluster.items" $nodes.volumes | indent 8 }}
 ---

@@ -26,14 +26,14 @@
   {{- fail (printf "zones.kubectlImage has no use if zones.source is %s. Remove one of them." $values.zones.source) }}
 {{- end }}
 
-{{- if and (or $values.tls.http $values.tls.memberName) (not $values.tls.secretName) }}
-  {{- fail "tls.http and tls.memberName need a certificate. Set tls.secretName." }}
+{{- if and $values.tls.memberName (not $values.tls.secretName) }}
+  {{- fail "tls.memberName applies only to your own certificate. Set tls.secretName." }}
+{{- end }}
+{{- if and $values.tls.http (not $values.tls.secretName) (not $values.tokens.secretName) }}
+  {{- fail "tls.http needs a certificate. Set tokens.secretName or tls.secretName." }}
 {{- end }}
 {{- if and $values.tls.http $values.http.pathPrefix }}
   {{- fail "tls.http does not apply to an application's own web server. Remove it, and use TLS at the Ingress." }}
-{{- end }}
-{{- if and $values.tokens.required (not $values.tokens.secretName) (not $values.tls.secretName) }}
-  {{- fail "tokens.required needs nodes that authenticate each other. Set tokens.secretName or tls.secretName." }}
 {{- end }}
 
 {{- if and $values.backup.claimName $values.backup.url }}
@@ -53,7 +53,7 @@
 {{- end }}
 
 {{- $owned := list "name" "listen" "advertise" "http" "seeds" "expect" "replicationfactor" "datadirectory" "zone" "backupto" }}
-{{- $owned = concat $owned (list "tlscertificate" "tlskey" "tlsauthority" "tlsmembername" "httptls" "clustersecret" "tokens") }}
+{{- $owned = concat $owned (list "tlscertificate" "tlskey" "tlsauthority" "tlsmembername" "httptls" "clustersecret" "tokens" "insecure") }}
 {{- $owned = concat $owned (list "onstop" "stopdelay" "shutdowntimeout" "exitafterleave" "storage" "applicationtoken") }}
 {{- range $name, $_ := $values.settings }}
   {{- if has (lower $name) $owned }}
@@ -77,7 +77,7 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
   {{- $hasTls := contains "\"ActorCluster__TlsCertificate\"" (toJson .spec.template) }}
   {{- if ne $hasTls (not (empty $values.tls.secretName)) }}
-    {{- fail "TLS cannot be turned on or off node by node. Run helm uninstall, which keeps the volumes, and install again with the same replicas." }}
+    {{- fail "tls.secretName cannot be set or removed node by node. Run helm uninstall, which keeps the volumes, and install again with the same replicas." }}
   {{- end }}
   {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
   {{- if ne (include "actorcluster.gibibytes" $size) (include "actorcluster.gibibytes" $values.storage.size) }}

@@ -28,7 +28,7 @@ spec:
       restartPolicy: Never
       automountServiceAccountToken: false
       enableServiceLinks: false
-      securityContext: { runAsNonRoot: true }
+      securityContext: { runAsNonRoot: true, fsGroup: 1654 }
       {{- include "actorcluster.placement" . | nindent 6 }}
       containers:
         - name: actorctl
