@@ -17,6 +17,8 @@ def check_image(image):
 def check_compose(text):
     for name, service in json.loads(text)["services"].items():
         check_image(service["image"])
+        if name == "keys":
+            continue   # It creates the secret and exits.
         assert int(service.get("mem_limit", 0)) >= 2 << 30, f"{name} has no memory limit of at least 2 GiB"
         assert "start_period" in service.get("healthcheck", {}), f"{name} has no health check with a start period"
 

@@ -11,7 +11,7 @@ import urllib.request
 from commands import CHART, passed, rejected, run, wait_for
 from containers import address_of
 from release import Release
-from rollout import follow_manual, previous_chart
+from rollout import previous_chart
 from standalone import NEW_CERTIFICATE, create_secrets
 from values import NODES
 
@@ -88,11 +88,11 @@ def migrate(release, shop):
     pods, volumes = release.pods(), claims(release)
     run(*release.upgrade_command("applicationNodes.tlsSecretName=shop-tls", "applicationNodes.tokenSecretName=shop-token",
                                  "applicationNodes.http.pathPrefix=/cluster", *[f"applicationNodes.{value}" for value in OF_THE_CODE]))
-    follow_manual(release, "Migrate to application nodes", block=0)
+    release.follow_manual("Migrate to application nodes", block=0)
     shop.wait_for_nodes(2, "1.0.0")
     assert pods.items() <= release.pods().items(), "enabling application nodes restarted an embedded node"
     with shop.calling():
-        follow_manual(release, "Migrate to application nodes", block=1)
+        release.follow_manual("Migrate to application nodes", block=1)
         release.wait_until_ready(3)
     assert "/actorcluster:" in release.stateful_set()["spec"]["template"]["spec"]["containers"][0]["image"]
     assert claims(release) == volumes
@@ -156,7 +156,8 @@ def check_earlier_values(plane):
     release = Release(plane, "earlier", "earlier")
     folder = plane.folder / "earlier"
     folder.mkdir()
-    run(*release.install_command("zones.source=none", "nodeSelector.absent=label", chart=previous_chart(folder)))
+    run(*release.install_command(release.create_keys(), "tokens.required=true", "zones.source=none", "nodeSelector.absent=label",
+                                 chart=previous_chart(folder)))
     run(*release.upgrade_command("memoryGiB=4"), "--dry-run=server")
     rejected("--reset-then-reuse-values", *release.upgrade_command(NODES), "--dry-run=server")
     assert "kind: Deployment" in run("helm", "upgrade", "earlier", CHART, "-n", "earlier", "--reset-then-reuse-values", "--set", NODES,

@@ -48,7 +48,7 @@ def replicas(release):
 
 def check_replicas_are_kept(plane, name, *flags):
     release = Release(plane, name, name)
-    run(*release.install_command(*UNSCHEDULED, "applicationNodes.replicas=8"), *flags)
+    run(*release.install_command(release.create_keys(), *UNSCHEDULED, "applicationNodes.replicas=8"), *flags)
     for value in (f"{SCALING}.enabled=true", "applicationNodes.image.tag=1.1.0"):
         run(*release.upgrade_command(value), *flags)
         assert replicas(release) == 8, f"{value} left {replicas(release)} of 8 replicas"

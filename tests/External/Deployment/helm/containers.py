@@ -5,8 +5,9 @@ import re
 import threading
 from pathlib import Path
 
+from commands import ACTORCTL
+
 TOKEN_MOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
-ACTORCTL = str(Path("src/ActorCluster.Cli/bin/Release/net10.0/actorctl.dll").resolve())
 ENTRY_POINTS = {
     "actorcluster": Path("src/ActorCluster.Node/bin/Release/net10.0/ActorCluster.Node.dll").resolve(),
     "shop": Path("examples/Shop/bin/Release/net10.0/Shop.dll").resolve(),
@@ -44,9 +45,12 @@ class Container:
         folder = self.folder / volume["name"]
         folder.mkdir(exist_ok=True)
         if secret := volume.get("secret"):
+            # A kubelet's files belong to root, and a pod's user is another.
+            assert secret["defaultMode"] & 0o004 or "fsGroup" in self.pod["spec"]["securityContext"], f"the pod cannot read {secret}"
             data = self.secret(secret["secretName"])
             for item in secret.get("items") or [{"key": key, "path": key} for key in data]:
                 (folder / item["path"]).write_text(data[item["key"]])
+                (folder / item["path"]).chmod(secret["defaultMode"] | 0o200)
         return folder
 
     def secret(self, name):

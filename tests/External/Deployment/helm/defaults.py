@@ -6,14 +6,17 @@ import shutil
 from pathlib import Path
 
 from commands import CHART, commit_of, passed, run
-from values import ACCEPTED
+from values import ACCEPTED, KEYS
 
 RELEASE = "0.7.0"
 VERSION = "--kube-version=1.35.0"
 
 
 def render(chart, values):
-    return run("helm", "template", "actorcluster", chart, VERSION, "--set", values).splitlines()
+    """Renders a release with tokens. The rights on the secret's file are meant to change, and the checksum has all values."""
+    closed = f"{KEYS},tokens.required=true,applicationNodes.tokenSecretName=token"
+    rendered = run("helm", "template", "actorcluster", chart, VERSION, "--set", closed, "--set", values)
+    return re.sub(r" defaultMode: 0440,|, fsGroup: 1654|checksum/pods: .*", "", rendered).splitlines()
 
 
 def check_unchanged_values(folder):

@@ -1,6 +1,6 @@
 """Checks the Helm chart and the kustomize manifests on two control planes. Run it from the repository's root, after a Release build.
 
-main.py FOLDER [application-nodes]: an empty folder for data and logs, and whether to check only the values and the application nodes.
+main.py FOLDER [PART...]: an empty folder for data and logs, and the parts to check; by default, all.
 """
 import contextlib
 import os
@@ -8,6 +8,7 @@ import sys
 import threading
 from pathlib import Path
 
+from access import check_closing, check_documented_nodes, check_earlier_releases, check_installation
 from application import check_application, check_kustomization
 from application_nodes import check_application_nodes, check_earlier_values
 from autoscaling import check_autoscaling
@@ -43,28 +44,41 @@ def record_failure(failure):
 failures = []
 threading.excepthook = record_failure
 work = Path(sys.argv[1])
-assert sys.argv[2:] in ([], ["application-nodes"]), __doc__
-checks_all = not sys.argv[2:]
+PARTS = {"values", "standalone", "kustomize", "access", "application-nodes", "application", "rollout"}
+parts = set(sys.argv[2:]) or PARTS
+assert parts <= PARTS, f"the parts are {sorted(PARTS)}"
 os.environ |= {"no_proxy": "*", "NO_PROXY": "*"}
 os.environ |= {name: str(work / "home") for name in ("HELM_CACHE_HOME", "HELM_CONFIG_HOME", "HELM_DATA_HOME", "KUBECACHEDIR")}
 
-check_unchanged_values(work / "released")
-check_documented_installations()
-with kubernetes(work / "unlabeled", labels_pods=False) as (plane, runner):
-    check_values()
-    check_manifest()
-    check_scale_to_zero(plane)
-    check_earlier_values(plane)
-    check_autoscaling(plane)
-    if checks_all:
-        check_standalone(plane, runner)
-        check_kustomization(plane, "deploy/kubernetes")
-with kubernetes(work / "labeled", labels_pods=True) as (plane, runner):
-    run("kubectl", "apply", "-f", "deploy/rollout-guard.yaml")
-    check_application_nodes(plane, runner)
-    if checks_all:
-        check_application(plane)
-        check_template(plane)
-        check_rollout(plane, runner)
-        check_kustomization(plane, "examples/Shop/kubernetes")
+if parts & {"values", "standalone", "kustomize"}:
+    with kubernetes(work / "unlabeled", labels_pods=False) as (plane, runner):
+        if "values" in parts:
+            check_unchanged_values(work / "released")
+            check_documented_installations()
+            check_values()
+            check_manifest()
+            check_scale_to_zero(plane)
+            check_earlier_values(plane)
+            check_earlier_releases(plane)
+            check_autoscaling(plane)
+        if "standalone" in parts:
+            check_standalone(plane, runner)
+        if "kustomize" in parts:
+            check_kustomization(plane, "deploy/kubernetes")
+if parts - {"values", "standalone"}:
+    with kubernetes(work / "labeled", labels_pods=True) as (plane, runner):
+        run("kubectl", "apply", "-f", "deploy/rollout-guard.yaml")
+        if "access" in parts:
+            check_installation(plane)
+            check_documented_nodes(plane)
+            check_closing(plane)
+        if "application-nodes" in parts:
+            check_application_nodes(plane, runner)
+        if "application" in parts:
+            check_application(plane)
+            check_template(plane)
+        if "rollout" in parts:
+            check_rollout(plane, runner)
+        if "kustomize" in parts:
+            check_kustomization(plane, "examples/Shop/kubernetes", "/cluster")
 assert not failures, failures

@@ -1,17 +1,13 @@
 """Does a kubelet's work without a container engine: runs each scheduled pod as processes, probes and restarts them, and reports their status."""
-import ssl
 import subprocess
 import threading
 import time
 import urllib.request
 
+from closed import UNVERIFIED
 from containers import Container, address_of
 
 POLL_SECONDS = 0.4
-
-# Like a kubelet, a probe does not verify the certificate.
-UNVERIFIED = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-UNVERIFIED.check_hostname, UNVERIFIED.verify_mode = False, ssl.CERT_NONE
 
 
 class PodRunner:

@@ -1,17 +1,35 @@
 """An installed cluster, as an operator sees it through helm, kubectl and actorctl."""
 import json
+import re
 import subprocess
+from pathlib import Path
 
-from commands import CHART, run, wait_for
-from containers import ACTORCTL, address_of
+from commands import ACTORCTL, CHART, blocks_of, run, shell, wait_for
+from containers import address_of
 from control_plane import ZONE
 
 
 class Release:
     def __init__(self, plane, name, namespace, policy="restricted"):
         self.plane, self.name, self.namespace = plane, name, namespace
-        self.credentials = []
+        self.folder = plane.folder / "releases" / namespace
+        self.folder.mkdir(parents=True)
+        self.secret = self.folder / "keys" / name / "secret"
+        self.credentials = ["--token-file", self.secret]
         plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": namespace, "labels": {"pod-security.kubernetes.io/enforce": policy}}})
+
+    def create_keys(self):
+        """Creates the cluster's Secret, and returns the value that names it."""
+        run("dotnet", ACTORCTL, "secret", self.secret.parent)
+        self.kubectl("create", "secret", "generic", f"{self.name}-keys", f"--from-file={self.secret.parent}")
+        return f"tokens.secretName={self.name}-keys"
+
+    def follow_manual(self, section, block=0):
+        """Runs a block of commands of deploy/README.md."""
+        commands = re.sub(r"\b(kubectl|helm) ", rf"\1 -n {self.namespace} ", blocks_of("deploy/README.md", section)[block])
+        # This control plane labels its pods through a feature gate, as Kubernetes 1.35 does by default.
+        commands = commands.replace(" install ", " install --set zones.source=podLabel ")
+        shell(re.sub(r"\bstore\b", self.name, commands).replace(CHART, str(Path(CHART).resolve())), self.folder)
 
     def install_command(self, *values, chart=CHART):
         return ["helm", "install", self.name, chart, "-n", self.namespace, "--set", ",".join(values)]

@@ -1,9 +1,7 @@
 """Upgrades a release that the chart of 0.4.0 has installed while pods are down, and grows its volumes."""
 import json
-import re
-import urllib.request
-from pathlib import Path
 
+from closed import request
 from commands import CHART, commit_of, passed, rejected, run, wait_for
 from containers import address_of
 from release import Release
@@ -11,8 +9,8 @@ from release import Release
 PREVIOUS_RELEASE = "0.4.0"
 
 
-def previous_chart(folder):
-    run("git", "archive", "-o", folder / "chart.tar", commit_of(PREVIOUS_RELEASE), CHART)
+def previous_chart(folder, release=PREVIOUS_RELEASE):
+    run("git", "archive", "-o", folder / "chart.tar", commit_of(release), CHART)
     run("tar", "-xf", folder / "chart.tar", "-C", folder)
     return folder / CHART
 
@@ -22,24 +20,16 @@ def power_off(release, runner, pod):
     wait_for(f"only {pod} is down", lambda: release.stateful_set()["status"].get("readyReplicas") == 2)
 
 
-def follow_manual(release, section, block=0):
-    """Runs a block of commands of deploy/README.md."""
-    text = Path("deploy/README.md").read_text().partition(f"### {section}")[2]
-    commands = re.findall(r"```sh\n(.*?)```", text, re.DOTALL)[block]
-    commands = re.sub(r"\b(kubectl|helm) ", rf"\1 -n {release.namespace} ", commands.replace(CHART, "$0"))
-    run("bash", "-ec", re.sub(r"\bstore\b", release.name, commands), CHART)
-
-
 def upgrade_with_the_lowest_pod_down(release, runner):
     power_off(release, runner, "roll-0")
     pods = release.pods()
     rejected("roll-0 is not ready", *release.upgrade_command("memoryGiB=4"))
-    follow_manual(release, "Upgrade while a pod is down", block=1)
+    release.follow_manual("Upgrade while a pod is down", block=1)
     runner.powered_off.clear()
     wait_for("roll-0 is ready", lambda: release.stateful_set()["status"].get("readyReplicas") == 3)
     assert release.stateful_set()["status"]["updatedReplicas"] == 1
     assert [name for name, uid in release.pods().items() if uid != pods[name]] == ["roll-0"]
-    follow_manual(release, "Upgrade while a pod is down", block=2)
+    release.follow_manual("Upgrade while a pod is down", block=2)
     release.wait_until_ready(3)
     passed("while pod 0 was down, an upgrade was rejected, and the manual's commands updated that pod first")
 
@@ -52,8 +42,7 @@ def upgrade_with_the_highest_pod_down(release, runner):
     assert release.pods()["roll-1"] == pods["roll-1"], "roll-1 was deleted while roll-2 was down"
     runner.powered_off.clear()
     release.wait_until_ready(3)
-    with urllib.request.urlopen(f"http://{address_of('roll-0')}:8080/v1/deployment", timeout=30) as report:
-        assert b'"2.0"' in report.read()
+    assert '"2.0"' in request("GET", f"http://{address_of('roll-0')}:8080/v1/deployment", (release.secret.parent / "reader.token").read_text())[1]
     passed("an upgrade replaced the highest pod, which was down, before any other, and the nodes report the image's tag")
 
 
@@ -61,7 +50,7 @@ def grow_volumes(release):
     """No storage driver runs, so only the claims grow."""
     pods = release.pods()
     rejected("Grow the volumes", *release.upgrade_command("storage.size=20Gi"))
-    follow_manual(release, "Grow the volumes")
+    release.follow_manual("Grow the volumes")
     release.wait_until_ready(3)
     claims = json.loads(release.kubectl("get", "pvc", "-o", "json"))["items"] + release.stateful_set()["spec"]["volumeClaimTemplates"]
     assert [claim["spec"]["resources"]["requests"]["storage"] for claim in claims] == ["20Gi"] * 4
@@ -109,7 +98,8 @@ def spare_a_pod_without_a_majority(release, runner):
 
 def check_rollout(plane, runner):
     release = Release(plane, "roll", "rollout")
-    run(*release.install_command("zones.source=none", "settings.Partitions=2", chart=previous_chart(plane.folder)))
+    run(*release.install_command(release.create_keys(), "tokens.required=true", "zones.source=none", "settings.Partitions=2",
+                                 chart=previous_chart(plane.folder)))
     release.wait_until_ready(3)
     upgrade_with_the_lowest_pod_down(release, runner)
     upgrade_with_the_highest_pod_down(release, runner)

@@ -9,9 +9,9 @@ import time
 import urllib.error
 import urllib.request
 
+from closed import UNVERIFIED, assert_api_is_closed
 from commands import passed, rejected, run, wait_for
 from containers import address_of
-from pod_runner import UNVERIFIED
 from release import Release
 
 VALUES = ["tls.secretName=tls", "tls.http=true", "tokens.secretName=secret", "tokens.required=true", "settings.Partitions=4",
@@ -60,7 +60,7 @@ def create_secrets(release, folder):
     run(*NEW_CERTIFICATE, "-subj", "/CN=node", "-keyout", folder / "tls.key", "-out", folder / "tls.crt",
         "-CA", folder / "ca.crt", "-CAkey", folder / "ca.key", "-addext", "basicConstraints=critical,CA:FALSE",
         "-addext", f"subjectAltName=DNS:{release.name}-nodes", "-addext", "extendedKeyUsage=serverAuth,clientAuth")
-    (folder / "secret").write_text(secrets.token_hex(32))
+    (folder / "secret").write_text(secrets.token_hex(32))   # A Secret of 0.7.0 has no other key.
     release.kubectl("create", "secret", "generic", "tls", *[f"--from-file={folder / name}" for name in ("tls.crt", "tls.key", "ca.crt")])
     release.kubectl("create", "secret", "generic", "secret", f"--from-file={folder / 'secret'}")
     release.credentials = ["--tls-certificate", folder / "tls.crt", "--tls-key", folder / "tls.key", "--tls-authority", folder / "ca.crt",
@@ -86,13 +86,14 @@ def install(release, folder):
     wait_for("doctor has no warning", lambda: not release.advice())
     passed("three nodes with TLS, tokens and backups learned their zones from the init container, and doctor has no warning")
 
+    assert_api_is_closed(f"https://{address_of('store-0')}:8080")
     try:
         Keys(folder / "ca.crt", "actk_invalid").request("key", b"value")
         raise AssertionError("an invalid token was accepted")
     except urllib.error.HTTPError as error:
         assert error.code == 401, error
     wait_for("the budget allows one eviction", lambda: release.kubectl("get", "pdb/store", "-o=jsonpath={.status.disruptionsAllowed}") == "1")
-    rejected("TLS cannot be turned on or off", *release.upgrade_command("tls.secretName=", "tls.http=false"))
+    rejected("cannot be set or removed node by node", *release.upgrade_command("tls.secretName=", "tls.http=false"))
     passed("an invalid token and turning TLS off are rejected, and the budget allows one eviction")
     return Keys(folder / "ca.crt", run(*release.actorctl_command("token", "create", "test", "--role", "operator")).strip())
 

@@ -6,12 +6,16 @@ from pathlib import Path
 from commands import CHART, passed, rejected, run
 
 NODES = "applicationNodes.enabled=true,applicationNodes.image.repository=shop,applicationNodes.image.tag=1.0.0"
-TOKENS = f"{NODES},tokens.required=true,tokens.secretName=secret,applicationNodes.tokenSecretName=token"
+KEYS = "tokens.secretName=secret"
+OWN = "tokens.secretName=,tls.secretName=tls,tokens.required=true"
+TOKENS = f"{NODES},tokens.required=true,applicationNodes.tokenSecretName=token"
 SCALED = f"{NODES},applicationNodes.autoscaling.enabled=true"
 KEDA = f"{SCALED},applicationNodes.autoscaling.minReplicas=0,applicationNodes.autoscaling.keda.prometheusUrl=http://prometheus:9090"
 MIRROR = "mirror.enabled=true,mirror.databaseSecretName=reports"
 VOLUME = "{0}volumes[0].name=mine,{0}volumes[0].configMap.name=mine,{0}volumeMounts[0].name=mine,{0}volumeMounts[0].mountPath=/mine"
+# Each set of values follows KEYS.
 ACCEPTED = {
+    OWN: "ActorCluster__TlsCertificate",
     "replicas=3": "image: \"actorcluster:{version}\"",
     "replicas=7,replicationFactor=5,settings.MaxActivations=2000000": 'ActorCluster__MaxActivations, value: "2000000"',
     "zones.source=none,storage.className=fast,image.pullSecrets={registry}": 'storageClassName: "fast"',
@@ -40,6 +44,10 @@ ACCEPTED = {
 }
 # The chart of the last release lacks these values.
 ADDED = {
+    "tokens.secretName=,insecure=true": 'ActorCluster__Insecure, value: "true"',
+    "tls.http=true": 'ActorCluster__HttpTls, value: "on"',
+    f"{NODES},tokens.required=true": "items: [{ key: application.token, path: token }]",
+    f"{NODES},applicationNodes.olderImage=true": 'secretKeyRef: { name: "secret", key: application.token }',
     f"{MIRROR},backup.url=s3://bucket,mirror.podLabels.identity=reports": '"identity":"reports"',
     f"{MIRROR},backup.url=s3://bucket,mirror.env[0].name=AWS_REGION,mirror.env[0].value=eu-west-1": '"name":"AWS_REGION"',
 }
@@ -55,9 +63,16 @@ REJECTED = {
     "http.port=4050": "Use another port",
     "podLabels.app=other": "Use another label",
     "zones.source=none,zones.kubectlImage=kubectl": "has no use",
-    "tls.http=true": "Set tls.secretName",
+    "tls.http=true,tokens.secretName=,insecure=true": "Set tokens.secretName or tls.secretName",
+    "tls.memberName=nodes": "Set tls.secretName",
     "tls.http=true,tls.secretName=tls,http.pathPrefix=/cluster": "TLS at the Ingress",
-    "tokens.required=true": "Set tokens.secretName",
+    "tokens.secretName=": "kubectl create secret generic actorcluster-keys",
+    "tokens.secretName=,tokens.required=true": "--set tokens.secretName",
+    "tokens.secretName=,tls.secretName=tls": "--set tokens.secretName",
+    "tokens.required=true,insecure=true": "contradict each other",
+    "settings.insecure=true": "managed by the chart",
+    f"{NODES},applicationNodes.settings.Insecure=true": "managed by the chart",
+    f"{OWN},podMonitor.enabled=true": "podMonitor gives Prometheus",
     "backup.url=s3://bucket,backup.claimName=backups": "one backup location",
     "backup.credentialsSecretName=aws": "Set backup.url",
     "backup.folder=shop": "Set backup.claimName",
@@ -72,8 +87,8 @@ REJECTED = {
     f"{NODES},applicationNodes.podLabels.app=other": "Use another label",
     f"{NODES},tls.secretName=tls": "Set both tls.secretName and applicationNodes.tlsSecretName",
     f"{NODES},tls.secretName=tls,applicationNodes.tlsSecretName=tls": "has the members' credentials",
-    f"{NODES},tokens.secretName=secret,applicationNodes.tokenSecretName=secret": "has the members' credentials",
-    f"{NODES},tokens.secretName=secret,tokens.required=true": "Put a token of the role application",
+    f"{NODES},applicationNodes.tokenSecretName=secret": "has the members' credentials",
+    f"{NODES},{OWN},applicationNodes.tlsSecretName=own": "Put a token of the role application",
     f"{NODES},applicationNodes.settings.applicationToken=actk": "managed by the chart",
     f"{NODES},applicationNodes.env[0].name=ActorCluster__Storage": "Use applicationNodes.settings",
     f"{NODES},applicationNodes.autoscaling.keda.prometheusUrl=http://prometheus": "Set applicationNodes.autoscaling.enabled",
@@ -91,13 +106,13 @@ REJECTED = {
     f"{MIRROR},backup.url=s3://bucket,mirror.podLabels.app=other": "mirror.podLabels.app would replace",
     f"{MIRROR},backup.url=s3://bucket,mirror.env[0].name=ACTORCTL_MIRROR_TO": "Use mirror.databaseSecretName",
 }
-TEMPLATE = ["helm", "template", "actorcluster", CHART, "--kube-version=1.35.0", "--set"]
+TEMPLATE = ["helm", "template", "actorcluster", CHART, "--kube-version=1.35.0", "--set", KEYS, "--set"]
 
 
 def check_values():
     version = re.search(r"<Version>(.*)</Version>", Path("Directory.Build.props").read_text())[1]
     for values, expected in (ACCEPTED | ADDED).items():
-        run("helm", "lint", "--strict", CHART, "--kube-version=1.35.0", "--set", values)
+        run("helm", "lint", "--strict", CHART, "--kube-version=1.35.0", "--set", KEYS, "--set", values)
         rendered = run(*TEMPLATE, values)
         assert expected.replace("{version}", version) in rendered, f"{values} does not render {expected}"
         assert rendered.lower().count("__applicationversion") == ("image.tag" in values), f"{values} has a wrong ApplicationVersion"
@@ -109,7 +124,7 @@ def check_values():
 
 def check_manifest():
     """The manifest in deploy/kubernetes must be a part of what the chart renders."""
-    chart = specs(run(*TEMPLATE, "zones.whenUnsatisfiable=ScheduleAnyway"))
+    chart = specs(run(*TEMPLATE, "tokens.secretName=actorcluster-keys,zones.whenUnsatisfiable=ScheduleAnyway"))
     # Overlays patch the manifest's Expect, so it stays a plain value.
     [expect] = [v for v in chart["StatefulSet/actorcluster"]["template"]["spec"]["containers"][0]["env"] if v["name"] == "ActorCluster__Expect"]
     expect["value"] = "3"
