@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Grains;

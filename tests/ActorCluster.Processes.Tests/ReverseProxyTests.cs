@@ -1,5 +1,4 @@
 using System.Net;
-using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Access;
 
