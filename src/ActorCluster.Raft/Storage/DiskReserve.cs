@@ -115,12 +115,23 @@ sealed class DiskReserve(IFileSystem files, string directory, TimeProvider time)
         if (Interlocked.Exchange(ref _isRefilling, 1) != 0) return;
         try
         {
+            ThrowIfLogIsDeleted();
             Refill();
             Volatile.Write(ref _isRefilling, 0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             fail(e);
+        }
+    }
+
+    /// <summary>A sync notices this too, but an idle node would look healthy without its replicas.</summary>
+    void ThrowIfLogIsDeleted()
+    {
+        var log = Path.Combine(directory, NodeStorage.LogDirectory);
+        lock (_gate)
+        {
+            if (!_isClosed && !NodeLog.Exists(files, log)) throw SegmentFiles.Deleted(log);
         }
     }
 

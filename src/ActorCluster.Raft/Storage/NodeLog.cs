@@ -142,6 +142,7 @@ public sealed class NodeLog : INodeLog
         try
         {
             _writer.Sync();
+            _segments.ThrowIfDeleted(_writer.End.Segment);
             _groups.CopyVotes();
             RecordEnd();
             if (_groups.MayRelease) ReleaseSegments();

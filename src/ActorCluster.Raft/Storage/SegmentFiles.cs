@@ -14,6 +14,7 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
 
     readonly DeletedSegments _deleted = new();
 
+    (ulong Sequence, string Path) _checked = (0, "");
     IStorageFile? _spare;
     volatile bool _isShortOfSpace;
     volatile bool _isNearlyOutOfSpace;
@@ -79,6 +80,18 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
     }
 
     /// <summary>Opens an existing segment for writing.</summary>
+    /// <summary>A file that has been deleted still accepts writes and syncs while it is open, but nothing can read them after a restart.</summary>
+    /// <exception cref="FileDamagedException">The segment no longer has its name.</exception>
+    public void ThrowIfDeleted(ulong sequence)
+    {
+        if (!files.IsOfSystem) return;
+        if (_checked.Sequence != sequence) _checked = (sequence, PathOf(sequence));
+        if (!files.FileExists(_checked.Path)) throw Deleted(directory);
+    }
+
+    public static FileDamagedException Deleted(string directory) => new(
+        directory, "it was deleted or moved while the node was running. Put it back, or empty the data directory so that the node rejoins");
+
     public IStorageFile Open(ulong sequence) => files.Open(PathOf(sequence), FileOpening.ReadWrite);
 
     /// <summary>Records the length of the active segment.</summary>
