@@ -8,13 +8,16 @@ namespace ActorCluster.Links.Access;
 sealed class KnownToken
 {
     readonly CancellationTokenSource _ended = new();
-    readonly CancellationTokenSource _oldEnded = new();
+    readonly CancellationTokenSource _oldEnded;
     readonly TokenBucketRateLimiter? _rate;
     long _usedMs;
     long _toldMs;
 
-    public KnownToken(Token token)
+    /// <param name="token">The token.</param>
+    /// <param name="rotated">The token before a rotation that keeps its secret valid, or null. Its operations continue under the old secret.</param>
+    public KnownToken(Token token, KnownToken? rotated)
     {
+        _oldEnded = rotated?._ended ?? new();
         Token = token;
         Caller = new Caller(token.Name, token.Role, token.Limits, _ended.Token);
         OldCaller = new Caller(token.Name, token.Role, token.Limits, _oldEnded.Token);
@@ -37,6 +40,9 @@ sealed class KnownToken
     public Caller OldCaller { get; }
 
     public bool IsExpired(long nowMs) => Token.ExpiresMs != 0 && (ulong)nowMs >= Token.ExpiresMs;
+
+    /// <summary>Returns whether a token is this one after a rotation that keeps this secret valid.</summary>
+    public bool ContinuesIn(Token next) => next.OldUntilMs > 0 && next.OldHash.Equals(Token.Hash);
 
     /// <summary>Admits a request, subject to the rate limit.</summary>
     /// <param name="nowMs">The current time.</param>

@@ -19,14 +19,21 @@ sealed class TokenTable
         var table = new TokenTable(list);
         foreach (var token in list?.Tokens ?? [])
         {
-            var known = before?._byName.GetValueOrDefault(token.Name) is { } same && same.Token.Equals(token) ? same : new KnownToken(token);
+            var earlier = before?._byName.GetValueOrDefault(token.Name);
+            var known = earlier?.Token.Equals(token) == true ? earlier : new KnownToken(token, earlier?.ContinuesIn(token) == true ? earlier : null);
             table._byName.Add(token.Name, known);
             table._byHash[Credential.FromHash(token.Hash.Span)] = (known, long.MaxValue);
             if (token.OldUntilMs > 0) table._byHash.TryAdd(Credential.FromHash(token.OldHash.Span), (known, (long)token.OldUntilMs));
         }
 
         foreach (var (name, gone) in before?._byName ?? [])
-            if (!ReferenceEquals(table._byName.GetValueOrDefault(name), gone)) gone.End();
+        {
+            var next = table._byName.GetValueOrDefault(name);
+            if (next == gone) continue;
+            if (next is not null && gone.ContinuesIn(next.Token)) gone.EndOld();
+            else gone.End();
+        }
+
         return table;
     }
 

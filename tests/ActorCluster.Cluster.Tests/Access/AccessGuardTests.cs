@@ -59,6 +59,21 @@ public sealed class AccessGuardTests : IDisposable
     }
 
     [Fact]
+    public void A_rotation_that_keeps_the_old_secret_keeps_its_operations_for_that_time()
+    {
+        _guard.Learn(new AccessList { Tokens = { Token("shop", AccessRole.Writer) } });
+        var watch = _guard.Enter(Credential.Of("shop")).Caller!.Ended;
+        var rotated = Token("shop", AccessRole.Writer, token => (token.OldHash, token.OldUntilMs) = (token.Hash, Now + 5000));
+        rotated.Hash = HashOf("next");
+
+        _guard.Learn(new AccessList { Tokens = { rotated } });
+
+        Assert.False(watch.IsCancellationRequested);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        Assert.True(watch.IsCancellationRequested);
+    }
+
+    [Fact]
     public void A_local_caller_needs_a_token_also_after_the_last_operator_token_has_expired()
     {
         _guard.Learn(null);
