@@ -295,7 +295,7 @@ public sealed class ActorCtl
         {
             var outcome = e.Outcome == OutcomeKind.Unknown ? "it may have been executed" : "it was not executed";
             await _errors.WriteLineAsync($"{e.Error} ({outcome}): {Printable.Of(e.Message)}");
-            if (!_isConnected)
+            if (!_isConnected && e.Error is not (ErrorCode.UnknownCaller or ErrorCode.Refused))
                 await _errors.WriteLineAsync(
                     $"Specify the cluster with --seeds HOST:PORT or {SeedsVariable}; actorctl dev starts one on this machine.");
             return Failed;

@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using Google.Protobuf.Reflection;
 using Microsoft.Extensions.Logging;
@@ -116,6 +117,7 @@ public sealed record ActorClusterClientOptions
         Within(MaxInFlightPerPartition, 1, 4096, nameof(MaxInFlightPerPartition));
         Within(MaxCachedLocations, 1, 100_000_000, nameof(MaxCachedLocations));
         Within(MaxPendingChanges, 1, 1_000_000, nameof(MaxPendingChanges));
+        if (Token is not null && Presentation.IsDamaged(Token)) throw new ArgumentException($"Token is damaged; expected {Presentation.Shape}");
         foreach (var (node, place) in Via)
             if (!HostPort.TryParse(node, out _) || !HostPort.TryParse(place, out _))
                 throw new ArgumentException($"Via maps {Printable.Of(node)} to {Printable.Of(place)}; expected host:port for both");

@@ -23,7 +23,7 @@ static class ConnectFailure
         return (withTls, Find<AuthenticationException>(failure)) switch
         {
             (true, not null) =>
-                $"TLS handshake failed: {reason.Message} Either one side rejected the other's certificate (see its log), "
+                $"TLS handshake failed: {reason.Message.TrimEnd('.')}. Either one side rejected the other's certificate (see its log), "
                     + $"or the peer does not use TLS",
             (true, _) =>
                 $"the peer closed the connection before responding: it rejected this system's certificate or requires one (see its log), "

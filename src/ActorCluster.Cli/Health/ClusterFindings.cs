@@ -67,7 +67,7 @@ static class ClusterFindings
         yield return new(
             "coordinator",
             Text($"{lost.Length} of its {voters.Length} voters are Unreachable, so no node can join or be removed, and no partition can move"),
-            $"restart {string.Join(" or ", lost)}; if all of them are permanently lost: actorctl raft recover");
+            $"restart {string.Join(" or ", lost)}; if none of these can return with its data: actorctl raft recover");
     }
 
     static IEnumerable<Finding> OfPartitions(Members members, Partitions partitions)

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace ActorCluster.Links.Access;
 
-/// <summary>Remembers who has recently called an open node without a valid token, and would be locked out by closing it. Thread-safe.</summary>
+/// <summary>Remembers the recent callers of an open node that had no valid token, and that closing it would lock out. Thread-safe.</summary>
 sealed class AnonymousCallers(TimeProvider time)
 {
     public static readonly TimeSpan Memory = TimeSpan.FromMinutes(5);

@@ -8,6 +8,8 @@ namespace ActorCluster.Links.Access;
 /// <param name="Tls">The TLS that verifies a node before the token is sent, or null if the token names no authority.</param>
 sealed record Presentation(string? Token, TlsOptions? Tls)
 {
+    public const string Shape = "the whole token as actorctl has printed it, on one line and without quotes";
+
     /// <param name="given">A token, the cluster's secret, or null.</param>
     public static Presentation Of(string? given)
     {
@@ -19,6 +21,11 @@ sealed record Presentation(string? Token, TlsOptions? Tls)
         return new(SecretTokens.Of(given, AccessRole.Operator), Verifying(authority.Fingerprint) with { Certificate = () => certificate });
     }
 
+    /// <summary>Returns whether a text is a token that was cut off, or copied with quotes or its header's scheme.</summary>
+    public static bool IsDamaged(string text) => text.Trim() is var token
+        && (token.IndexOf(Credential.Prefix, StringComparison.Ordinal) is > 0 and < 10
+            || (Credential.AuthorityIn(token) is { } end && !IsFingerprint(end)));
+
     public override string ToString() => nameof(Presentation);
 
     static bool IsSecret(string text) =>
@@ -29,8 +36,8 @@ sealed record Presentation(string? Token, TlsOptions? Tls)
     {
         AuthorityFingerprint = fingerprint,
         TrustedAuthorities = static () => [],
-        PeerName = fingerprint.Length == SecretAuthority.FingerprintLength && fingerprint.All(char.IsAsciiHexDigitLower)
-            ? SecretAuthority.ServerNameOf(fingerprint)
-            : SecretAuthority.MemberName,
+        PeerName = IsFingerprint(fingerprint) ? SecretAuthority.ServerNameOf(fingerprint) : SecretAuthority.MemberName,
     };
+
+    static bool IsFingerprint(string text) => text.Length == SecretAuthority.FingerprintLength && text.All(char.IsAsciiHexDigitLower);
 }

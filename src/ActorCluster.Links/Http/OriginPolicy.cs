@@ -20,7 +20,7 @@ public sealed class OriginPolicy
 
     const string Any = "*";
 
-    /// <summary>The endings of names that nobody can register, so that no page on the internet has one.</summary>
+    /// <summary>The endings of names that cannot be registered, so that no page on the internet has one.</summary>
     static readonly string[] PrivateDomains = [".svc", ".local", ".internal", ".home.arpa"];
 
     readonly HashSet<string> _origins = new(StringComparer.OrdinalIgnoreCase);

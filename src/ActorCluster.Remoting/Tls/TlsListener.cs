@@ -27,7 +27,7 @@ sealed partial class TlsListener(TlsOptions options, TimeProvider time, ILogger 
         OnConnection = context => ValueTask.FromResult(AnswerTo(context.Connection.RemoteEndPoint, context.ClientHelloInfo.ServerName)),
     };
 
-    /// <summary>Creates middleware that tells TLS from plain text.</summary>
+    /// <summary>Creates middleware that distinguishes TLS from plain text.</summary>
     /// <param name="handshake">Serves the callers with TLS.</param>
     /// <param name="plain">Serves the others. If it is null, they are rejected and logged, because their handshake would fail silently.</param>
     public ConnectionDelegate ByFirstByte(ConnectionDelegate handshake, ConnectionDelegate? plain) => async connection =>

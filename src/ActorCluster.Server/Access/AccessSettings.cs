@@ -14,7 +14,7 @@ static class AccessSettings
         var hasCertificate = !string.IsNullOrEmpty(options.TlsCertificate);
         if (options.Tokens) return AccessMode.Tokens;
 
-        // Only a member can learn that its cluster is closed, and only with a secret or a certificate can it then tell members from callers.
+        // Only a member can learn that its cluster is closed, and only with a secret or a certificate can it then recognize members.
         if (options.Insecure) return options.Storage && (hasSecret || hasCertificate) ? AccessMode.Insecure : AccessMode.Open;
 
         // Every caller of such a node has a certificate, and needs no token.

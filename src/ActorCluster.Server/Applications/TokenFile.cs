@@ -49,7 +49,7 @@ sealed class TokenFile(string path) : IDisposable
             using var reader = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
             var token = new string(buffer, 0, reader.ReadBlock(buffer)).Trim();
             if (token.Length == 0) return (null, "the file is empty");
-            var isToken = token.All(c => c is > ' ' and <= '~') && !Credential.Of(token).IsNone;
+            var isToken = token.All(c => c is > ' ' and <= '~') && !Credential.Of(token).IsNone && !Presentation.IsDamaged(token);
             return isToken ? (token, null) : (null, "its text is not a valid token");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

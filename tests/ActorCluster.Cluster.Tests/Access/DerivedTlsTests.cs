@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorCluster.Client;
+using ActorCluster.Links;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol.Access;
 using Proto.Remote.GrpcNet;
@@ -81,6 +82,32 @@ public sealed class DerivedTlsTests
 
         Assert.True(failure is null or AuthenticationException or IOException, failure?.ToString());
         Assert.Equal(listenerHas == "the secret", received.Length > 0);
+    }
+
+    [Theory]
+    [InlineData("\"{0}\"", 0)]
+    [InlineData("Bearer {0}", 0)]
+    [InlineData("{0}", 5)]
+    public async Task A_damaged_token_is_rejected_before_any_connection(string format, int cut)
+    {
+        var token = format.Replace("{0}", SecretTokens.WithAuthority(TestSecret.Text, AccessRole.Reader)[..^cut], StringComparison.Ordinal);
+
+        var error = await Assert.ThrowsAsync<ArgumentException>(() => ActorClusterClient.ConnectAsync(["127.0.0.1:1"], new() { Token = token }));
+
+        Assert.StartsWith("Token is damaged", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_with_another_secret_stays_out_and_its_error_names_the_secret()
+    {
+        await using var cluster = await SecretCluster.StartAsync(1);
+        var tls = DerivedTls.Of(new() { Name = "n2" }, [OtherSecret]).ForCalls(TimeProvider.System);
+        await using var stranger = new NodeLinks(new() { Tls = tls, ConnectTimeout = WaitTimeout }, TimeProvider.System);
+        stranger.IntroduceAs("127.0.0.1:1", "n2");
+
+        var answer = await stranger.AskAsync(cluster.Addresses[0], new() { GetRoutes = new() }, WaitTimeout, Soon);
+
+        Assert.Contains("give all nodes the same ClusterSecret", answer.Why, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
@@ -39,10 +38,10 @@ public sealed class HiddenErrorTests(HiddenErrorTests.Failures failures) : IClas
     [InlineData("GET /v1/workflows/leaking/failed/history")]
     [InlineData("GET /v1/workflows/leaking/failed/inspection")]
     [InlineData("GET /v1/workflows/leaking/retrying/inspection")]
-    [InlineData("GET /v1/workflows/leaking")]
+    [InlineData("GET /v1/workflows/leaking?status=Failed")]
     [InlineData("POST /v1/grains/workflow-leaking/failed/DescribeWorkflow")]
     [InlineData("POST /v1/grains/fuse/a/Relay")]
-    [InlineData($"GET /v1/kinds/{Kind}/grains?state=true")]
+    [InlineData($"GET /v1/kinds/{Kind}/grains?state=true&prefix=failed")]
     [InlineData($"GET /v1/kinds/{Kind}/grains/failed")]
     [InlineData($"GET /v1/kinds/{Kind}/grains/failed/state")]
     public async Task The_HTTP_API_hides_the_errors_of_a_workflow_only_from_a_reader(string request)
