@@ -75,10 +75,10 @@ public class SettingsTests
     [Fact]
     public void A_wildcard_listen_address_requires_an_advertised_address()
     {
-        Read(With(("Listen", "0.0.0.0:4050")), out var problems);
+        Read(With(("Listen", "0.0.0.0:4050"), ("Insecure", "true")), out var problems);
         Assert.Equal("Advertise", Assert.Single(problems).Field);
 
-        Read(With(("Listen", "0.0.0.0:4050"), ("Advertise", "node-1.example:4050")), out problems);
+        Read(With(("Listen", "0.0.0.0:4050"), ("Advertise", "node-1.example:4050"), ("Insecure", "true")), out problems);
         Assert.Empty(problems);
     }
 

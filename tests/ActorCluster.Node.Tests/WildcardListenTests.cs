@@ -16,7 +16,7 @@ public sealed class WildcardListenTests
         if (!RemoteHost.Bindable([IPAddress.Loopback, IPAddress.IPv6Loopback]).Contains(IPAddress.IPv6Loopback)) advertised = "127.0.0.1";
         await using var cluster = await InProcessCluster.StartAsync(2, configure: options =>
         {
-            options.Partitions = 1;
+            (options.Partitions, options.Insecure) = (1, true);
             options.Seeds = [.. options.Seeds.Select(seed => On(advertised, seed))];
             (options.Listen, options.Advertise) = (On(wildcard, options.Listen), On(advertised, options.Listen));
         });

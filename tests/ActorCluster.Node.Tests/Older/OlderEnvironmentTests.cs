@@ -26,7 +26,10 @@ public class OlderEnvironmentTests
     [Fact]
     public void Nodes_on_separate_machines_listen_on_all_interfaces()
     {
-        var options = Read([("NODE_ID", "kv1"), ("PEERS", "kv1:9080,kv2:9080,kv3:9080"), ("RAFT_DATA_DIR", "/data")]);
+        (string, string)[] variables = [("NODE_ID", "kv1"), ("PEERS", "kv1:9080,kv2:9080,kv3:9080"), ("RAFT_DATA_DIR", "/data")];
+        Assert.Contains("ClusterSecret", Assert.Single(Settings(["--older-keys", "env"], variables).Problems), StringComparison.Ordinal);
+
+        var options = Read([.. variables, ("ACTORCLUSTER_INSECURE", "true")]);
         Assert.Equal(
             ("0.0.0.0:8080", "kv1:10080", "kv1:11080", Path.Combine("/data", "kv1")),
             (options.OlderKeys, options.AdvertisedAddress, options.AdvertisedHttp, options.DataDirectory));

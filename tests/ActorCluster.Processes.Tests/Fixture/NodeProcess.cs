@@ -99,6 +99,9 @@ sealed class NodeProcess : IDisposable
         if (s.HeapBytes == 0) start.Environment["DOTNET_TC_CallCountingDelayMs"] = "2710"; // hexadecimal: 10 s without new methods
         start.Environment.Remove("DOTNET_GCgen0size"); // drop the test host's setting, so that the node's memory use is as in production
         if (s.HeapBytes > 0) start.Environment["DOTNET_GCHeapHardLimit"] = s.HeapBytes.ToString("X", CultureInfo.InvariantCulture);
+
+        // A test network is private to its test. Earlier releases start open without this setting, and reject it.
+        if (s is { Host: not "127.0.0.1", Token: null, NodeDll: null }) start.Environment["ActorCluster__Insecure"] = "true";
         foreach (var (setting, value) in s.Application ?? []) start.Environment[$"ActorCluster__{setting}"] = value;
         Keep($"--- {s.Name} starts");
         var process = _process = new Process { StartInfo = start, EnableRaisingEvents = true };

@@ -85,7 +85,6 @@ sealed class SplitCluster : IAsyncDisposable
             Within = _network?.On(host) ?? [],
             HeapBytes = heapBytes,
             Program = _program,
-            Token = null,
             Application = new()
             {
                 ["Storage"] = "false",
