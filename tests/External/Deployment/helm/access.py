@@ -136,7 +136,7 @@ def check_closing(plane):
         while not done.wait(0.2):
             [pod, *_] = [pod["metadata"]["name"] for pod in pods_of(release, "store")
                          if any(status["ready"] for status in pod["status"].get("containerStatuses", []))]
-            response = request("PUT", f"http://{address_of(pod)}:8080/v1/kv/key-{len(written)}", token, b"value")
+            response = request("PUT", f"http://{address_of(pod)}:8080/v1/kv/key-{len(written)}", token, b'"value"')
             assert response[0] == 200, response
             written.append(response)
 
