@@ -73,10 +73,12 @@ public sealed class DashboardAccessibilityTests(SharedClusters clusters, LocalBr
         await own.ShowsAsync("#sum-members", "3 of 3");
 
         cluster.Kill(cluster.Nodes[2]);
-        await ExamineAsync(own, "old", "#problems", "No updates from this node");
+
+        // This view comes first, because the member is unreachable only until its removal.
         await ExamineAsync(window, "unreachable", "#members", "Unreachable");
         await window.Page.ClickAsync("nav a[data-view=groups]");
         await ExamineAsync(window, "groups-unreachable", "#group-rows .bad", "");
+        await ExamineAsync(own, "old", "#problems", "No updates from this node");
         await cluster.RestoreAsync();
         NothingWasFound();
     }
