@@ -106,12 +106,18 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     public Task WaitForProgressAsync() =>
         Task.WhenAll(_clients.Where(client => !client.IsStopped).Select(client => client.WaitForOperationsAsync(OperationsPerStep)));
 
-    /// <summary>Kills a node without warning, starts it again, and waits until it serves requests.</summary>
-    public Task KillAndRestartAsync(int node, string assembly, params string[] moreSettings)
+    /// <summary>Kills a node without warning, starts it again when another one reports the loss, and waits until the cluster is healthy.</summary>
+    public async Task KillAndRestartAsync(int node, string assembly, params string[] moreSettings)
     {
         _nodes[node].Dispose();
         output.WriteLine(_nodes[node].Log);
-        return (_nodes[node] = StartNode(node, assembly, moreSettings)).WaitUntilServingAsync("health");
+        await Eventually.HoldsAsync(Timeout, async () =>
+        {
+            using var health = await _nodes[(node + 1) % Size].Http.GetAsync("health/cluster");
+            return health.IsSuccessStatusCode ? $"the cluster is reported as healthy without {NameOf(node)}" : null;
+        });
+        await (_nodes[node] = StartNode(node, assembly, moreSettings)).WaitUntilServingAsync("health");
+        foreach (var member in _nodes) await member.WaitUntilServingAsync("health/cluster");
     }
 
     /// <summary>Returns all dead letters with their arguments.</summary>
