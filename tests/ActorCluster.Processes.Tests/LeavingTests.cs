@@ -29,6 +29,12 @@ public sealed class LeavingTests(SharedClusters clusters, ITestOutputHelper outp
         await cluster.ServesAsync();
         output.WriteLine(await load.JudgeAsync());
         load.NothingFailed();
+
+        // Of all the steps of these elections, the default log shows only who has won.
+        var elections = cluster.Nodes.SelectMany(node => node.Log().Split('\n'))
+            .Where(line => line.Contains("RaftGroupActor", StringComparison.Ordinal) && line.Contains(" in term ", StringComparison.Ordinal));
+        Assert.NotEmpty(elections);
+        Assert.All(elections, line => Assert.Contains(": Leader in term ", line, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -16,11 +16,11 @@ static partial class RaftLogging
     [LoggerMessage(Message = "group {Group}: {Role} in term {Term}, leader {Leader}")]
     public static partial void LeadershipChanged(ILogger logger, LogLevel level, GroupId group, RaftRole role, ulong term, NodeUid leader);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "group {Group}: snapshot at index {Index}, {SizeBytes} bytes")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "group {Group}: snapshot at index {Index}, {SizeBytes} bytes")]
     public static partial void SnapshotTaken(ILogger logger, GroupId group, ulong index, ulong sizeBytes);
 
     [LoggerMessage(
-        Level = LogLevel.Information,
+        Level = LogLevel.Debug,
         Message = "group {Group}: taking a snapshot after {Entries} entries to reduce the size of the node's log")]
     public static partial void SnapshotWanted(ILogger logger, GroupId group, long entries);
 

@@ -44,10 +44,10 @@ sealed class StatusReport(
         surroundings.Publish(_leadership);
     }
 
-    /// <summary>A sole voter always elects itself, so its elections are of no interest to an operator.</summary>
+    /// <summary>An operator needs only the winner of an election, and not even that of a sole voter.</summary>
     public void LogLeadership()
     {
-        var level = core.Voters is [var only] && only == core.Self ? LogLevel.Debug : LogLevel.Information;
+        var level = core is { Role: RaftRole.Leader, Voters: not [_] } ? LogLevel.Information : LogLevel.Debug;
         RaftLogging.LeadershipChanged(logger, level, core.Group, core.Role, core.Term, core.Leader);
     }
 
