@@ -24,7 +24,7 @@ static class ConnectFailure
         {
             (true, not null) =>
                 $"TLS handshake failed: {reason.Message.TrimEnd('.')}. Either one side rejected the other's certificate (see its log), "
-                    + $"or the peer does not use TLS",
+                    + $"or the peer does not use TLS, as an HTTP proxy may not (see the guide \"Behind a reverse proxy\")",
             (true, _) =>
                 $"the peer closed the connection before responding: it rejected this system's certificate or requires one (see its log), "
                     + $"or it has stopped ({reason.Message})",
