@@ -26,9 +26,6 @@ sealed class Entry(string keyword, string name, string value = "", ISymbol? symb
     /// <summary>For a private field in the source code, the name that it has without attributes. The file does not record it.</summary>
     public string? FieldName { get; init; }
 
-    /// <summary>For a member in the source code, whether its default is a constant other than zero. The file does not record it.</summary>
-    public bool HasOtherDefault { get; init; }
-
     /// <summary>For a type in the source code, the JSON names of its public properties. The file does not record them.</summary>
     public HashSet<string> Getters { get; } = [];
 

@@ -1,9 +1,7 @@
-using System.Globalization;
 using ActorCluster.Generator.Interfaces;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace ActorCluster.Generator.Contracts;
 
@@ -124,20 +122,11 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
             var isData = (converter ?? style.ConverterOf(type)) is not null || SymbolRules.WhyUnsupported(type) is null;
             if (!isData || SymbolRules.JsonAttribute(member, "JsonExtensionData") is not null) continue;
             var isRequired = member is IPropertySymbol { IsRequired: true } || SymbolRules.JsonAttribute(member, "JsonRequired") is not null;
-            var hasDefault = type.IsValueType && member.DeclaringSyntaxReferences.Any(declaration => SetsOtherThanZero(declaration.GetSyntax(ct)));
             yield return SymbolRules.IsIgnored(member)
                 ? new Entry("ignored", name) { FieldName = stored.FieldName }
-                : new Entry("member", name, Describe(type, style, converter), member) { FieldName = stored.FieldName, HasOtherDefault = hasDefault }
+                : new Entry("member", name, Describe(type, style, converter), member) { FieldName = stored.FieldName }
                     .With("required", isRequired).With("alias", stored.Alias).With("was", WireNames.Values(member, "WireAlias"));
         }
-    }
-
-    bool SetsOtherThanZero(SyntaxNode declaration)
-    {
-        var value = declaration.ChildNodes().OfType<EqualsValueClauseSyntax>().FirstOrDefault()?.Value;
-        if (value is null || !compilation.ContainsSyntaxTree(value.SyntaxTree)) return false;
-        var constant = compilation.GetSemanticModel(value.SyntaxTree).GetConstantValue(value, ct).Value;
-        return constant is not (null or char or string) && Convert.ToDouble(constant, CultureInfo.InvariantCulture) != 0;
     }
 
     IEnumerable<Entry> DerivedFrom(INamedTypeSymbol type, JsonStyle style)

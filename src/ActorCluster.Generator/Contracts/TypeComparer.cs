@@ -106,11 +106,6 @@ sealed class TypeComparer(Entry recorded, Entry current)
         foreach (var member in now.All("member").Where(member => IsRequired(member) && !successors[member].Any(IsRequired)))
             Report(old, member, usage, $"{now.Name}.{member.Name} is now required, but old data can lack it", "Give it an initial value instead");
 
-        // An old host moves a call whose unknown property has a value, but it cannot know that zero is one.
-        foreach (var member in added.Where(member => member.HasOtherDefault && usage is { IsStored: false, CanWiden: true }))
-            Report(old, member, usage, $"{now.Name}.{member.Name} is new and has a default other than zero, so an old host would ignore 0 or false",
-                "Let zero or false mean what the old version does");
-
         foreach (var member in old.All("member").Concat(usage.IsStored ? old.All("removed") : []))
         {
             var name = $"{old.Name}.{member.Name}";

@@ -24,6 +24,18 @@ public sealed class PropertyChangeTests : IDisposable
     }
 
     [Fact]
+    public async Task Zero_false_and_empty_are_values_because_null_may_mean_something_else()
+    {
+        var host = Host(nameof(ICourier.Old));
+        await AwaitsDeploymentAsync(host.New(new("Main", Floor: 0)), "'Floor'");
+        await AwaitsDeploymentAsync(host.New(new("Main", Bell: "")), "'Bell'");
+        await AwaitsDeploymentAsync(host.New(new("Main", HasLift: false)), "'HasLift'");
+        await AwaitsDeploymentAsync(host.New(new("Main", Doors: [])), "'Doors'");
+        await AwaitsDeploymentAsync(host.New(new("Main") { Tip = 1 }), "'Tip'");
+        Assert.Equal(0, _test.State<Tally>().Count);
+    }
+
+    [Fact]
     public async Task A_nested_property_and_a_private_field_count_too()
     {
         await AwaitsDeploymentAsync(Host(nameof(ICourier.OldMany)).NewMany([new("a"), new("b", Floor: 3)], 1), "'Floor'");
@@ -54,13 +66,16 @@ public sealed class PropertyChangeTests : IDisposable
 
 public sealed record OldStop(string Street);
 
-public sealed record NewStop(string Street, int Floor = 0, string? Bell = null, Guid Door = default, DateTimeOffset At = default, decimal Tip = 0.00m)
+public sealed record NewStop(string Street, int? Floor = null, string? Bell = null, bool? HasLift = null, List<int>? Doors = null)
 {
-    int _code;
+    int? _code;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public decimal Tip { get; init; }
 
     public NewStop WithCode(int code)
     {
-        _code += code;
+        _code = code + (_code ?? 0);
         return this;
     }
 }

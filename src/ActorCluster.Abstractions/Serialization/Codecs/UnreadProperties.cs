@@ -12,13 +12,17 @@ static class UnreadProperties
         // The application cannot declare a property that a library has removed.
         var isTolerant = contract.ExtensionData is not null || contract.IsOpaque || LibraryContracts.Covers(contract.Type)
             || contract.Info?.UnmappedMemberHandling == JsonUnmappedMemberHandling.Skip;
-        var index = isTolerant ? -1 : unknown.FindIndex(property => HasValue(property) && !NamesField(contract, property.Name));
+
+        // Only the sender's version knows whether zero, false or an empty value means the same as no value.
+        var index = isTolerant ? -1 : unknown.FindIndex(
+            property => IsData(property) && property.Value.ValueKind != JsonValueKind.Null && !NamesField(contract, property.Name));
         return index < 0 ? null : $"{TypeNames.Display(contract.Type)} has no property '{GraphPath.Printable(unknown[index].Name)}'";
     }
 
     /// <summary>Returns whether a property is not metadata, and is neither empty nor the default of a type.</summary>
-    public static bool HasValue(JsonProperty property) =>
-        property.Name is not ['$', ..] && !property.Name.Contains('~', StringComparison.Ordinal) && !IsDefault(property.Value);
+    public static bool HasValue(JsonProperty property) => IsData(property) && !IsDefault(property.Value);
+
+    static bool IsData(JsonProperty property) => property.Name is not ['$', ..] && !property.Name.Contains('~', StringComparison.Ordinal);
 
     static bool IsDefault(JsonElement value) => value.ValueKind switch
     {
