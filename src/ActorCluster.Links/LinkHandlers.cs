@@ -60,7 +60,7 @@ public sealed class LinkHandlers
         var isOffered = from.IsNode || _forClients[content] || (from.IsApplication && QuestionRights.IsForHosts(question));
         if (!isOffered) return Refuse(ErrorCode.InvalidArgument, $"{question.ContentCase} is for nodes only");
         if (!from.IsNode && Clients is not null) return Clients.AnswerAsync(from, question, answer);
-        CallerBinding.Apply(question, Clients?.BindsCallers() == true ? Principals.Node : Principals.None);
+        CallerBinding.Apply(question, Clients is null ? Principals.None : Principals.Node);
         return !from.IsNode && RequestAudit.Covers(question) ? AuditAsync(from, question, answer) : answer(from, question);
     }
 

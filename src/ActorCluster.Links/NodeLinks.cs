@@ -21,7 +21,7 @@ public sealed class NodeLinks : IAsyncDisposable
     readonly CancellationTokenSource _closing = new();
     readonly ITimer _idle;
     int _reviews;
-    LinkGreeting _greeting = new();
+    LinkGreeting _greeting = new() { Capability = ProtocolLevels.Current };
     LinkPeer _self = new("", "", null, null);
 
     public NodeLinks(LinkOptions options, TimeProvider time)
@@ -85,7 +85,7 @@ public sealed class NodeLinks : IAsyncDisposable
     /// <param name="systemId">The ID of this process's actor system.</param>
     public void IntroduceAs(string address, string systemId)
     {
-        _greeting = new LinkGreeting { Address = address, SystemId = systemId, Token = _options.Token?.Invoke() ?? "" };
+        _greeting = new LinkGreeting(_greeting) { Address = address, SystemId = systemId, Token = _options.Token?.Invoke() ?? "" };
         _self = new LinkPeer(address, systemId, null, null);
     }
 

@@ -7,7 +7,7 @@ namespace ActorCluster.Links.Access;
 
 /// <summary>
 /// Records in a request the caller that owns its session or idempotency key. Every request passes here on the node that executes it, so a
-/// client cannot choose a principal, and none reaches the log before the cluster's capability level allows it.
+/// client cannot choose a principal.
 /// </summary>
 static class CallerBinding
 {

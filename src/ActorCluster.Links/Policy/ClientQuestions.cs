@@ -17,9 +17,6 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
     /// </summary>
     public Func<LinkMessage, ValueTask<bool>> IsTrue { get; set; } = static _ => ValueTask.FromResult(false);
 
-    /// <summary>Gets or sets a function that returns whether the cluster can bind sessions and idempotency keys to their callers yet.</summary>
-    public Func<bool> BindsCallers { get; set; } = static () => false;
-
     internal async ValueTask<LinkMessage> AnswerAsync(LinkPeer peer, LinkMessage question, AnswerQuestion answer)
     {
         await guard.PrepareAsync(peer.Credential).ConfigureAwait(false);
@@ -32,7 +29,7 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
         QuestionRights.RestrictToRole(admission.Caller!.Role, question);
         // An application node counts as a node, so that the idempotency keys of its code survive a move from or to members.
         var principal = peer.IsApplication ? Principals.Node : admission.Caller.Principal;
-        CallerBinding.Apply(question, BindsCallers() ? principal : Principals.None);
+        CallerBinding.Apply(question, principal);
         if (question.ApplicationRequest is not null) peer = peer with { HostableKinds = admission.Caller.HostableKinds };
         var isWatch = question.KvRequest is { OpCase: KvRequest.OpOneofCase.Watch } || question.ObserverPoll is not null;
         var isAuditedByHandler = question.AccessRequest is not null || question.RepairRequest is not null;

@@ -44,7 +44,7 @@ sealed class AccessHost : IAsyncDisposable
         Issuer = IssuerSettingsReader.Of(options) is { } issuer ? new OpenIdIssuer(issuer, time, loggers.CreateLogger<OpenIdIssuer>()) : null;
         Guard = Mode == AccessMode.Open ? null : new AccessGuard(secrets, IsMember, time, Issuer) { IsInsecure = Mode == AccessMode.Insecure };
         Origins = NodeOrigins.Of(options);
-        Actors = new ActorGate(Guard) { BindsCallers = BindsCallers };
+        Actors = new ActorGate(Guard);
     }
 
     public AccessMode Mode { get; }
@@ -100,11 +100,9 @@ sealed class AccessHost : IAsyncDisposable
     /// <summary>Starts requiring tokens from clients. Call it before the first client connects.</summary>
     public void Stand(NodeLinks links)
     {
-        if (Guard is not null) links.Handlers.Clients = new ClientQuestions(Guard, Audit) { BindsCallers = BindsCallers };
+        if (Guard is not null) links.Handlers.Clients = new ClientQuestions(Guard, Audit);
         else links.Handlers.AnonymousAudit = Audit;
     }
-
-    bool BindsCallers() => _member?.Membership.Current.Capability >= Capabilities.BoundCallers;
 
     /// <summary>Starts the access service and the audit log. Call it once membership has been created.</summary>
     /// <param name="system">Publishes how far each view has propagated.</param>
@@ -121,7 +119,6 @@ sealed class AccessHost : IAsyncDisposable
         _reach = new ViewPropagation(system, _time);
         Service = new AccessService(_name, Part, new CoordinatorLeader(member.Membership, member.Links, _time), _reach, member.Links, _time)
         {
-            Level = () => member.Membership.Current.Capability,
             Authority = AuthorityOfNewTokens,
             RequiresOperator = Guard is not null,
         };

@@ -1,5 +1,4 @@
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
@@ -16,9 +15,6 @@ namespace ActorCluster.Access;
 sealed class AccessService(string node, AccessPart part, CoordinatorLeader leader, ViewPropagation spread, NodeLinks links, TimeProvider time)
     : IAccessOperations
 {
-    /// <summary>Gets the function that returns the cluster's capability level.</summary>
-    public Func<uint> Level { get; init; } = static () => Capabilities.Current;
-
     /// <summary>Gets the function that returns the fingerprint for new tokens, or an empty string.</summary>
     public Func<string> Authority { get; init; } = static () => "";
 
@@ -34,8 +30,6 @@ sealed class AccessService(string node, AccessPart part, CoordinatorLeader leade
             if (command.Noted is not null) return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "only nodes write the audit log"));
             if (RequiresOperator && by.Length == 0)
                 return Fail(Failures.NotExecuted(ErrorCode.UnknownCaller, "changing tokens requires the cluster's secret or an operator's token"));
-            if (command.Create?.Token?.Role == AccessRole.Application && Level() < Capabilities.ApplicationNodes)
-                return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "not all nodes know the role application yet; upgrade all nodes"));
             command.Origin = new AuditEntry { AtMs = (ulong)time.GetUtcNow().ToUnixTimeMilliseconds(), By = by, From = from, Node = node };
         }
 

@@ -42,9 +42,6 @@ sealed class ActorGate(AccessGuard? guard)
     /// <summary>The callers that have subscribed to the admin actor, by connection.</summary>
     readonly ConditionalWeakTable<IncomingConnection, Caller> _listeners = [];
 
-    /// <inheritdoc cref="ClientQuestions.BindsCallers"/>
-    public Func<bool> BindsCallers { get; init; } = static () => false;
-
     /// <summary>
     /// Returns whether a subscriber of the admin actor may still be notified. A client's subscriber may be notified while its token is valid.
     /// </summary>
@@ -69,7 +66,7 @@ sealed class ActorGate(AccessGuard? guard)
         var isTopology = message.TargetId == MembershipService.ActorName && message.TypeName == GetTopology.Descriptor.FullName;
         if (admission.Refusal(isTopology ? AccessRight.Look : ToActors) is { } rejected) return new ClientPass(rejected.Message);
         var mayHaveSession = message.TypeName == KvRequest.Descriptor.FullName || message.TypeName == GrainCall.Descriptor.FullName;
-        return new ClientPass(null, mayHaveSession && BindsCallers() ? PrincipalHeader.Write(admission.Caller!.Principal) : null);
+        return new ClientPass(null, mayHaveSession ? PrincipalHeader.Write(admission.Caller!.Principal) : null);
     }
 
     public Credential CredentialOf(IncomingConnection connection) => _credentials.GetValue(

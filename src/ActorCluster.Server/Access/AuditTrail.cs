@@ -79,7 +79,7 @@ sealed partial class AuditTrail : IAsyncDisposable
             // Undelivered uses are as good as newer ones, and must not accumulate.
             if (noted.Uses.Count == 0) noted.Uses.Add(_guard?.NewUses() ?? []);
             if (noted.CalculateSize() == 0 || _stop.IsCancellationRequested) continue;
-            // A temporary failure is retried. InvalidArgument is not: a cluster whose nodes do not support the command yet could reject it for days.
+            // A temporary failure is retried. InvalidArgument is not, because a retry would get it again.
             if (await _report(noted, _stop.Token) is { Code: not ErrorCode.InvalidArgument })
             {
                 pause = RetryPause;
