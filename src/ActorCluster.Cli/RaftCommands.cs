@@ -4,12 +4,10 @@ using System.Text.Json;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Membership.Storage;
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Raft.Storage.Offline;
 using Spectre.Console;
-using Capabilities = ActorCluster.Membership.Capabilities;
 
 namespace ActorCluster.Cli;
 
@@ -92,8 +90,7 @@ sealed class RaftCommands
         var note = string.Create(
             CultureInfo.InvariantCulture,
             $"{_time.GetUtcNow():u} by {parsed.GetRequiredValue(_by)}: {parsed.GetRequiredValue(_reason)}");
-        var raisesNumbers = CommittedView.Parser.ParseFrom(identity.LastView.Span).Capability >= Capabilities.NumberFloors;
-        var recovered = ForcedRecovery.Run(OsFileSystem.Instance, directory, identity.Uid, groups, note, _time.GetUtcNow(), raisesNumbers);
+        var recovered = ForcedRecovery.Run(OsFileSystem.Instance, directory, identity.Uid, groups, note, _time.GetUtcNow());
         foreach (var done in recovered)
         {
             Tell(parsed, string.Create(
@@ -107,12 +104,6 @@ sealed class RaftCommands
                     parsed,
                     $"group {done.Group}: ITS STATE DIFFERED FROM A MAJORITY'S. It is rebuilt from the snapshot and log at the next start, "
                         + $"but its correctness cannot be verified");
-        }
-
-        if (recovered.Any(group => !group.RaisesNumbers))
-        {
-            Tell(parsed, $"This node had not seen capability level {Capabilities.NumberFloors}, so versions and fencing tokens of lost writes may be "
-                + "issued again. To prevent that, take a backup of the recovered cluster and restore it into a new one.");
         }
 
         if (recovered.Any(done => done.Group == GroupId.Coordinator)) identity.OutrankOtherCopies();

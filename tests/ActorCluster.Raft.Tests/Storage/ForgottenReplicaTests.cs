@@ -98,10 +98,10 @@ public sealed class ForgottenReplicaTests
         using (var storage = NodeStorage.Open(_disk, Data))
             storage.Log.AppendAndSync(Create(G1, Entries(1, 9, 1)), Create(G2, Entries(1, 2, 1)), Forget(G1, term: 4, vote: 3));
 
-        Assert.Equal([G2], ForcedRecovery.Run(_disk, Data, new NodeUid(1), [], "test").Select(g => g.Group));
+        Assert.Equal([G2], ForcedRecovery.Run(_disk, Data, new NodeUid(1), [], "test", DateTimeOffset.UnixEpoch).Select(g => g.Group));
         Assert.Contains(
             "was removed",
-            Assert.Throws<ArgumentException>(() => ForcedRecovery.Run(_disk, Data, new NodeUid(1), [G1], "test")).Message,
+            Assert.Throws<ArgumentException>(() => ForcedRecovery.Run(_disk, Data, new NodeUid(1), [G1], "test", DateTimeOffset.UnixEpoch)).Message,
             StringComparison.Ordinal);
     }
 
@@ -116,7 +116,7 @@ public sealed class ForgottenReplicaTests
             storage.Log.AppendAndSync(Create(G1, entry));
         }
 
-        ForcedRecovery.Run(_disk, Data, new NodeUid(1), [G1], "test");
+        ForcedRecovery.Run(_disk, Data, new NodeUid(1), [G1], "test", DateTimeOffset.UnixEpoch);
         using var again = NodeStorage.Open(_disk, Data);
         var alone = GroupConfig.Parser.ParseFrom(again.Groups.Single().Entries[^1].Payload);
         Assert.Equal(new GroupConfig { Voters = { 1 }, Plan = 7, Forced = true }, alone);

@@ -68,7 +68,7 @@ public sealed class OfflineToolsTests
     public void Forced_recovery_leaves_one_voter_in_a_new_term_and_records_the_operator_in_every_later_segment()
     {
         var self = new NodeUid(3);
-        var done = ForcedRecovery.Run(_disk, "/data", self, [G1], "2026-01-01 by me: because");
+        var done = ForcedRecovery.Run(_disk, "/data", self, [G1], "2026-01-01 by me: because", DateTimeOffset.UnixEpoch);
         Assert.Equal((G1, 7ul, 3 + ForcedRecovery.TermStep), (done.Single().Group, done.Single().LastIndex, done.Single().Term));
 
         using (var storage = NodeStorage.Open(_disk, "/data", SmallSegments))
@@ -99,7 +99,7 @@ public sealed class OfflineToolsTests
     [Fact]
     public void Damage_to_the_record_of_a_forced_recovery_is_not_mistaken_for_a_torn_tail()
     {
-        ForcedRecovery.Run(_disk, "/data", new NodeUid(3), [G1], "the operator's note");
+        ForcedRecovery.Run(_disk, "/data", new NodeUid(3), [G1], "the operator's note", DateTimeOffset.UnixEpoch);
         var bytes = _disk.ReadFile(_disk.LastSegment());
         bytes[bytes.AsSpan().LastIndexOf("the operator's note"u8)] ^= 1;
         _disk.WriteFile(_disk.LastSegment(), bytes);
@@ -113,7 +113,7 @@ public sealed class OfflineToolsTests
     public void A15_Forced_recovery_makes_a_suspect_replica_trusted_and_reports_that_it_was_suspect()
     {
         _disk.Delete(Path.Combine("/data/snapshots", _disk.ListFiles("/data/snapshots").Single()));
-        var done = ForcedRecovery.Run(_disk, "/data", new NodeUid(1), [], "by me");
+        var done = ForcedRecovery.Run(_disk, "/data", new NodeUid(1), [], "by me", DateTimeOffset.UnixEpoch);
         Assert.Null(done[0].Suspicion);
         Assert.NotNull(done[1].Suspicion);
         Assert.Equal(0ul, done[1].LastIndex);
@@ -128,7 +128,7 @@ public sealed class OfflineToolsTests
         using (var storage = NodeStorage.Open(_disk, "/data", SmallSegments))
             storage.Snapshots.MarkDiverged(G2, Meta(4, 2), stream => stream.Write("wrong"u8));
         Assert.Equal([false, true], StorageInspector.Inspect(_disk, "/data", inUse: false).Groups.Select(g => g.IsDiverged));
-        var done = ForcedRecovery.Run(_disk, "/data", new NodeUid(1), [], "by me");
+        var done = ForcedRecovery.Run(_disk, "/data", new NodeUid(1), [], "by me", DateTimeOffset.UnixEpoch);
         Assert.Equal([false, true], done.Select(d => d.WasDiverged));
         Assert.DoesNotContain(StorageInspector.Inspect(_disk, "/data", inUse: false).Groups, g => g.IsDiverged);
         using var again = NodeStorage.Open(_disk, "/data", SmallSegments);
@@ -138,7 +138,8 @@ public sealed class OfflineToolsTests
     [Fact]
     public void Forced_recovery_of_an_unknown_group_does_nothing()
     {
-        var error = Assert.Throws<ArgumentException>(() => ForcedRecovery.Run(_disk, "/data", new NodeUid(1), [new GroupId(5)], "by me"));
+        var error = Assert.Throws<ArgumentException>(
+            () => ForcedRecovery.Run(_disk, "/data", new NodeUid(1), [new GroupId(5)], "by me", DateTimeOffset.UnixEpoch));
         Assert.Contains("coordinator", error.Message, StringComparison.Ordinal);
         Assert.All(StorageInspector.Inspect(_disk, "/data", inUse: false).Groups, g => Assert.Equal("", g.ForcedRecovery));
     }

@@ -98,7 +98,7 @@ sealed partial class InProcessCluster : IAsyncDisposable
 
     /// <summary>What <c>actorctl raft recover --all-groups</c> does to a stopped node's directory.</summary>
     public void RecoverAlone(int number) => ForcedRecovery.Run(
-        OsFileSystem.Instance, DataDirectory(number), Nodes[number].Uid, [], "a test lost the others", Time.GetUtcNow(), raisesNumbers: true);
+        OsFileSystem.Instance, DataDirectory(number), Nodes[number].Uid, [], "a test lost the others", Time.GetUtcNow());
 
     /// <summary>Waits until a node sees a member in a state; membership pushes its changes, so nothing is polled.</summary>
     public static Task SeesAsync(ClusterNode observer, string name, MemberState state) =>

@@ -1,5 +1,4 @@
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Raft;
 
 namespace ActorCluster.Raft.Storage.Offline;
 
@@ -20,12 +19,6 @@ public static class ForcedRecovery
     /// <summary>The maximum length of a note, in characters.</summary>
     public const int MaxNoteChars = 1000;
 
-    /// <summary>Recovers groups in a form that every release can apply. Versions that the lost replicas issued may be issued again.</summary>
-    /// <inheritdoc cref="Run(IFileSystem, string, NodeUid, IReadOnlyCollection{GroupId}, string, DateTimeOffset, bool)"/>
-    public static IReadOnlyList<RecoveredAlone> Run(
-        IFileSystem files, string dataDirectory, NodeUid self, IReadOnlyCollection<GroupId> groups, string note) =>
-        Run(files, dataDirectory, self, groups, note, DateTimeOffset.UnixEpoch, raisesNumbers: false);
-
     /// <summary>Recovers groups, and records the time by which partitions raise their versions and epochs above those that were lost.</summary>
     /// <param name="files">The file system.</param>
     /// <param name="dataDirectory">The data directory. The caller must hold its lock.</param>
@@ -33,15 +26,11 @@ public static class ForcedRecovery
     /// <param name="groups">The groups to recover, or an empty collection for all groups.</param>
     /// <param name="note">A note on who forced the recovery, when and why. It is kept in the log as long as the group exists.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="raisesNumbers">
-    /// Whether the cluster's capability level allows recording the time. It is also recorded if the log shows that an earlier recovery did so.
-    /// </param>
     /// <returns>The result for each group.</returns>
     /// <exception cref="ArgumentException">A group is not in the log or has removed this replica, or the note is empty or too long.</exception>
     /// <exception cref="StorageException">The log cannot be opened.</exception>
     public static IReadOnlyList<RecoveredAlone> Run(
-        IFileSystem files, string dataDirectory, NodeUid self, IReadOnlyCollection<GroupId> groups, string note,
-        DateTimeOffset now, bool raisesNumbers)
+        IFileSystem files, string dataDirectory, NodeUid self, IReadOnlyCollection<GroupId> groups, string note, DateTimeOffset now)
     {
         if (note.Length is 0 or > MaxNoteChars) throw new ArgumentException($"the note must have 1 to {MaxNoteChars} characters", nameof(note));
         if (!NodeLog.Exists(files, Path.Combine(dataDirectory, NodeStorage.LogDirectory)))
@@ -60,8 +49,7 @@ public static class ForcedRecovery
                     nameof(groups));
         }
 
-        raisesNumbers |= known.Values.SelectMany(g => g.Entries).Any(e => e.Kind == EntryKind.Config && GroupConfigs.ParseFrom(e).RecoveredMs > 0);
-        var recoveredMs = raisesNumbers ? (ulong)Math.Max(1, now.ToUnixTimeMilliseconds()) : 0;
+        var recoveredMs = (ulong)Math.Max(1, now.ToUnixTimeMilliseconds());
         var done = new List<RecoveredAlone>();
         foreach (var group in groups.Count > 0
             ? groups.Distinct().Order()
@@ -69,7 +57,7 @@ public static class ForcedRecovery
         {
             var (index, term) = storage.Log.RecoverAlone(group, self, note, recoveredMs);
             var wasDiverged = storage.Snapshots.IsMarkedDiverged(group);
-            done.Add(new RecoveredAlone(group, index - 1, term, known[group].Suspicion, wasDiverged) { RaisesNumbers = raisesNumbers });
+            done.Add(new RecoveredAlone(group, index - 1, term, known[group].Suspicion, wasDiverged));
         }
 
         storage.Log.Sync();
@@ -89,8 +77,4 @@ public static class ForcedRecovery
 /// Whether its state differed from the majority's. The next start rebuilds it from snapshot and log, but cannot verify it.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveredAlone(GroupId Group, ulong LastIndex, ulong Term, Suspicion? Suspicion, bool WasDiverged)
-{
-    /// <summary>Gets whether the group continues with versions and epochs above all that the lost replicas can have issued.</summary>
-    public bool RaisesNumbers { get; init; }
-}
+public sealed record RecoveredAlone(GroupId Group, ulong LastIndex, ulong Term, Suspicion? Suspicion, bool WasDiverged);
