@@ -134,7 +134,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             if (isForReader) request = ReaderRequests.Restrict(request);
             if (hold is not null) held ??= await hold.PassAsync().ConfigureAwait(false);
             var run = held is null && !isInTransaction && untimed is { IsRunning: true } ? untimed.Nested : null;
-            var data = run is { HasSlots: true } ? DataRequest.Of(request, run) : null;
+            var data = run is null ? null : DataRequest.Of(request, run);
             var (answer, failure) = held is not null ? (null, held)
                 : data is null ? await RunAsync(request, ct, turn).ConfigureAwait(false)
                 : await RunIdentifiedAsync(data, request, run!, turn, ct).ConfigureAwait(false);
@@ -244,7 +244,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     }
 
     /// <summary>
-    /// Retries a grain call whose session was found expired only at the commit. On a 0.4.0 leader, its handler may have called other grains.
+    /// Retries a grain call whose session was found expired only at the commit. Its handler may have called other grains.
     /// </summary>
     async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAgainAsync(PartitionRequest request, ICallingTurn? turn, CancellationToken ct)
     {
@@ -416,7 +416,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         reply.WroteNothing = false;
     }
 
-    /// <summary>Sends the principal of a bound token in its own field, so that an older leader sees the token that the caller wrote.</summary>
+    /// <summary>Sends the principal of a bound token in its own field, because the leader binds the token to the verified caller.</summary>
     static void SeparatePrincipal(TableRequest attempt)
     {
         var token = attempt.Decide?.Token ?? attempt.AskTransaction?.Token ?? "";

@@ -138,8 +138,8 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <param name="idempotencyKey">The key, which may be bound to a caller.</param>
     /// <param name="kind">The grain's kind.</param>
     /// <param name="identity">The grain's identity.</param>
-    /// <param name="round">A random number that only the attempts of this call share, or 0.</param>
-    internal PartitionRequest Named(string idempotencyKey, string kind, string identity, ulong round = 0)
+    /// <param name="round">A random number that only the attempts of this call share.</param>
+    internal PartitionRequest Named(string idempotencyKey, string kind, string identity, ulong round)
     {
         var reference = SessionOf(idempotencyKey, kind, identity);
         return this with

@@ -43,7 +43,7 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
         {
             await output.ShowAsync("was restored", progress => plan.RunAsync(progress, ct));
         }
-        catch (Exception e) when (plan.Target.FirstStep is not null && e is not RequestFailedException { Error: ErrorCode.Conflict })
+        catch (Exception e) when (e is not RequestFailedException { Error: ErrorCode.Conflict })
         {
             // After a conflict, the cluster belongs to another restore, which this advice would overwrite.
             await ctl.Errors.WriteLineAsync("The restore is incomplete, and the cluster rejects calls until it is resumed.");

@@ -39,7 +39,7 @@ public sealed class AdminClient
     /// <summary>
     /// Returns the health of the node at <paramref name="address"/>, or of any node if it is null: its clock, disk, certificate, limits and warnings.
     /// </summary>
-    /// <exception cref="NotExecutedException">The node did not respond in time. Older nodes do not support this request.</exception>
+    /// <exception cref="NotExecutedException">The node did not respond in time.</exception>
     public Task<NodeVitals> VitalsAsync(string? address = null, CancellationToken ct = default) =>
         AskAsync<NodeVitals>(new GetNodeVitals(), ct, address);
 
@@ -47,7 +47,7 @@ public sealed class AdminClient
     /// Returns the application, version, kinds and methods of each node, and the stored work that no available node can handle. The node at
     /// <paramref name="address"/> responds, or any node if it is null. With tokens, it requires a reader without limits.
     /// </summary>
-    /// <exception cref="NotExecutedException">The node did not respond in time. Nodes of release 0.2.0 do not support this request.</exception>
+    /// <exception cref="NotExecutedException">The node did not respond in time.</exception>
     public Task<DeploymentReport> DeploymentAsync(string? address = null, CancellationToken ct = default) =>
         AskAsync<DeploymentReport>(new GetDeployment(), ct, address);
 
@@ -55,7 +55,7 @@ public sealed class AdminClient
     /// Returns what uses a node's memory and disk, by purpose and grain kind, and when they will be full. The node at <paramref name="address"/>
     /// responds, or any node if it is null. The request wakes the node's idle partitions. With tokens, it requires a reader without limits.
     /// </summary>
-    /// <exception cref="NotExecutedException">The node did not respond in time. Nodes of release 0.6.0 do not support this request.</exception>
+    /// <exception cref="NotExecutedException">The node did not respond in time.</exception>
     public Task<SpaceReport> SpaceAsync(string? address = null, CancellationToken ct = default) => AskAsync<SpaceReport>(new GetSpace(), ct, address);
 
     /// <summary>
@@ -178,7 +178,8 @@ public sealed class AdminClient
             question = new ChangePartition(change) { Order = (ulong)Random.Shared.NextInt64(1, long.MaxValue) };
         if (question is ChangePartition or ResetPartitionTime)
         {
-            // Release 0.4.0 would reject the retry of a slow split, or split again. So the client finds a node that responds, and waits for it.
+            // A split can take longer than an attempt, and a retry would only start its work again. So the client finds a node that responds,
+            // and waits for it.
             await calls.AskAsync<Members>(Actor, new GetMembers(), deadline.Token);
             calls = calls.WithAttemptTimeout(_options.RequestTimeout);
         }

@@ -8,7 +8,7 @@ namespace ActorCluster.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Principals
 {
-    /// <summary>The caller is not identified: the node does not require tokens, or the cluster is below capability level 6.</summary>
+    /// <summary>The caller is not identified: the node does not require tokens, or release 0.2.0 has stored the record.</summary>
     public const ulong None = 0;
 
     /// <summary>The cluster's nodes, with the code that runs on them.</summary>

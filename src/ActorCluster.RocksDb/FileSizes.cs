@@ -38,7 +38,7 @@ readonly record struct FileSizes(long Bytes, long Entries, long Tombstones, bool
         file.Write(0, content);
     }
 
-    /// <summary>Returns the size of the live rows of a checkpoint. In one of an earlier release, a tombstone counts as an average row.</summary>
+    /// <summary>Returns the size of the live rows of a checkpoint. In one of 0.6.0 or earlier, a tombstone counts as an average row.</summary>
     public long LiveBytesIn(string directory)
     {
         var path = Path.Combine(directory, LiveFile);

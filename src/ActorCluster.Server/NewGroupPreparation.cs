@@ -46,7 +46,6 @@ sealed class NewGroupPreparation(KeyspaceState state, NodeLinks links, Func<Raft
     public async Task<Failure?> RunAsync(PartitionView partition, bool mergesNext, CancellationToken ct)
     {
         var members = state.Members;
-        if (members.Capability < Capabilities.SharedFiles) return null;
         var flush = new FlushGroup { Group = partition.Group.Value, MergesNext = mergesNext };
         var requests = partition.Replicas.Select(members.Find).OfType<Member>().Select(async member =>
             (member.Name, (await links.AskAsync(member.Address, new LinkMessage { FlushGroup = flush }, longestWait, ct)).Message));

@@ -1,7 +1,6 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Tables;
@@ -21,8 +20,6 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
 
     /// <summary>Gets the source of the commit times that a caller has omitted. If it is null, each partition uses its own clock.</summary>
     internal CommitTimes? CommitTimes { get; init; }
-
-    bool KeepsCommitTimes => state.Members.Capability >= Capabilities.TableLineage;
 
     /// <summary>Registers the handler for table requests.</summary>
     public void Serve(LinkHandlers handlers) => _dispatcher.Register(
@@ -50,8 +47,6 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
         {
             Op.Range or Op.Stream => await ReadRangeAsync(replica, request, deadline),
             Op.Read or Op.ReadCatalog or Op.Look or Op.ReadTogether or Op.AskTransaction => await ReadAsync(replica, request, deadline),
-            Op.AdvanceClock when !KeepsCommitTimes =>
-                Fail(Failures.NotExecuted(ErrorCode.NoQuorum, $"the leader has not reached capability level {Capabilities.TableLineage} yet")),
             Op.Resolve when request.Resolve.LookFirst && await IsResolvedAsync(replica, request, deadline) => new TableReply(),
             _ => await WriteAsync(replica, request, deadline),
         };
@@ -74,7 +69,7 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
 
     async ValueTask<TableReply> WriteAsync(PartitionReplica replica, TableRequest request, CancellationToken deadline)
     {
-        if (_dispatcher.CheckCapacity(replica, Capabilities.Tables, NeedsMemory(request), "tables") is { } rejected) return Fail(rejected);
+        if (NeedsMemory(request) && replica.Full() is { } full) return Fail(full);
         var command = new TableCommand { Table = request.Table };
         switch (request.RequestCase)
         {
@@ -96,8 +91,8 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
         var payload = command.ToByteString();
         if (RequestChecks.CheckEntry(payload) is { } unfit) return Fail(unfit);
         var hash = request.Session is null ? 0 : StableHash.Of(payload.Span);
-        // This follows the hash, because a retry must match its first attempt even if the capability level has risen in between.
-        if (KeepsCommitTimes && command is { Define: not null } or { Prepare.Transaction: not null } or { Decide: not null } or { Resolve: not null })
+        // This follows the hash, because a retry must match its first attempt even if the times differ.
+        if (command is { Define: not null } or { Prepare.Transaction: not null } or { Decide: not null } or { Resolve: not null })
         {
             if (CommitTimes is not null && await CommitTimes.CompleteAsync(command, deadline) is { } undated) return Fail(undated);
             command.KeepsCommitTimes = true;
@@ -131,7 +126,7 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
     {
         var part = machine.Part<TablePart>();
         var reply = part.Read(request, bytes => memory.TryAdd(bytes));
-        if (reply.Transaction is { } asked) (asked.ClockMs, asked.KeepsCommitTimes) = (part.ClockMs(machine.TimeMs), KeepsCommitTimes);
+        if (reply.Transaction is { } asked) (asked.ClockMs, asked.KeepsCommitTimes) = (part.ClockMs(machine.TimeMs), true);
         return reply;
     }
 

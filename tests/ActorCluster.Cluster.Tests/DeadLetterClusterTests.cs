@@ -7,7 +7,6 @@ using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Backup;
@@ -136,18 +135,12 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_survive_a_backup_and_a_restore_into_other_partitions_and_an_older_cluster_rejects_them()
+    public async Task They_survive_a_backup_and_a_restore_into_other_partitions()
     {
         var source = await ConnectAsync((await StartAsync(nodes: 1, partitions: 2)).Nodes[0]);
-        Assert.Equal(1u, (await source.Backups.TakeAsync(new BackupFolder(Path.Combine(_folder, "without")))).Format);
         var letters = await MakeLettersAsync(source);
         var backup = new BackupFolder(Path.Combine(_folder, "with"));
         Assert.Equal(2u, (await source.Backups.TakeAsync(backup)).Format);
-
-        var older = await StartAsync(
-            nodes: 1, partitions: 1, options => options.Membership = options.Membership with { Capability = Capabilities.Leases });
-        var rejected = await Assert.ThrowsAsync<BackupException>(async () => await (await ConnectAsync(older.Nodes[0])).Backups.RestoreAsync(backup));
-        Assert.Contains("capability level 6", rejected.Message, StringComparison.Ordinal);
 
         var target = await ConnectAsync((await StartAsync(nodes: 1, partitions: 5)).Nodes[0]);
         await target.Backups.RestoreAsync(backup);

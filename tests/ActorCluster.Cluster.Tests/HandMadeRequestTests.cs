@@ -4,6 +4,7 @@ using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Tables;
@@ -11,13 +12,9 @@ using ActorCluster.Tables.Keys;
 
 namespace ActorCluster.Cluster.Tests;
 
-/// <summary>
-/// Sends requests that the client library never sends, to a node whose partitions were never split and whose cluster does not support leases yet.
-/// </summary>
-public sealed class HandMadeRequestTests(HandMadeRequestTests.OlderNode node) : IClassFixture<HandMadeRequestTests.OlderNode>
+/// <summary>Sends requests that the client library never sends, to a node whose partitions were never split.</summary>
+public sealed class HandMadeRequestTests(HandMadeRequestTests.SingleNode node) : IClassFixture<HandMadeRequestTests.SingleNode>
 {
-    static readonly string Lease = LeaseIds.Of("", 1, 1);
-
     [Fact]
     public async Task A_request_about_a_key_names_no_partition()
     {
@@ -72,41 +69,37 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.OlderNode node) : 
     }
 
     [Fact]
-    public async Task Nothing_about_leases_is_proposed_until_all_members_know_them()
+    public async Task An_import_cannot_exhaust_the_versions()
     {
-        KvRequest[] requests =
-        [
-            new() { Lease = new() { Grant = new() { TtlMs = 60_000 } } },
-            new() { Lease = new() { KeepAlive = Lease } },
-            new() { Lease = new() { Revoke = Lease } },
-            new() { Put = new() { Key = "leased", Lease = Lease } },
-            new() { Scan = new() { Limit = 1, Lease = Lease }, Partition = 0 },
-        ];
-        foreach (var request in requests) IsTooNew((await node.AskAsync(new() { KvRequest = request })).KvReply.Failure);
-        PartitionSnapshot[] pieces =
-        [
-            new() { Leases = { new LeaseState { Id = Lease, TtlMs = 1000, ExpiresMs = 1000 } } },
-            new() { LeasedKeys = { new LeasedKey { Key = "leased", Lease = Lease } } },
-        ];
-        foreach (var piece in pieces)
-            IsTooNew((await node.AskAsync(new() { ImportRequest = ImportTo(node.Map.Find(LeaseIds.Home), piece) })).ImportReply.Failure);
-        IsTooNew((await Assert.ThrowsAsync<KeyCallException>(() => node.Kv.WriteAsync(new("leased", default) { Lease = Lease }, Soon))).Failure);
-
-        await node.Kv.WriteAsync(new("for a time", default) { Ttl = TimeSpan.FromHours(1) }, Soon);
-
-        static void IsTooNew(Failure? failure) => Assert.StartsWith("not all nodes of the cluster know", failure?.Message, StringComparison.Ordinal);
+        var import = ImportTo(node.Map.Find("counted"), new());
+        import.Highest = new NumberFloor { Version = ulong.MaxValue, Generation = 1 };
+        Assert.Equal(ErrorCode.InvalidArgument, (await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure?.Code);
     }
 
     [Fact]
-    public async Task An_import_does_not_raise_versions_until_all_members_can()
+    public async Task A_request_of_an_old_client_is_rejected_and_names_the_upgrade()
     {
-        var import = ImportTo(node.Map.Find("counted"), new());
-        import.Highest = new NumberFloor { Version = 1_000_000, Generation = 1 };
-        Assert.Null((await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure);
-        Assert.InRange(await node.Kv.WriteAsync(new("counted", default), Soon), 1UL, 1000UL);
+        var import = ImportTo(node.Map.Find("old"), new() { Items = { new KvItem { Key = "old" } } });
+        import.Step = null;
+        var call = new CallGrain { Kind = "counter", Identity = "old", Call = new() { Session = new() { IdempotencyKey = "once" } } };
+        var block = new BlockRequest { Session = new() { SessionId = 1, Sequence = 1, LowestPending = 1 }, Anchor = "old", Commit = false };
 
-        import.Highest.Version = ulong.MaxValue;
-        Assert.Equal(ErrorCode.InvalidArgument, (await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure?.Code);
+        Failure?[] failures =
+        [
+            (await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure,
+            (await node.AskAsync(new() { GrainRequest = call })).GrainReply.Failure,
+            (await node.AskAsync(new() { BlockRequest = block })).BlockReply.Failure,
+        ];
+        Assert.All(failures, failure => Assert.Contains("upgrade the client", failure?.Message, StringComparison.Ordinal));
+        Assert.All(failures, failure => Assert.Equal(OutcomeKind.NotExecuted, failure!.Outcome));
+        Assert.Empty((await node.Kv.ListAsync(new() { Prefix = "old" }, Soon)).Items);
+    }
+
+    [Fact]
+    public async Task A_greeting_names_the_capability_level_of_its_build()
+    {
+        await using var links = new NodeLinks(new LinkOptions(), TimeProvider.System);
+        Assert.Equal(Capabilities.Current, links.Greeting.Capability);
     }
 
     [Fact]
@@ -149,16 +142,23 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.OlderNode node) : 
         Assert.All(failures, failure => Assert.Equal(ErrorCode.NotAMember, failure?.Code));
 
         async Task<Failure?> CallGrainAsync(SessionRef? session) =>
-            (await AskAsync(new() { GrainRequest = new() { Kind = "cart", Identity = "c", Call = new() { Session = session } } })).GrainReply.Failure;
+            (await AskAsync(new() { GrainRequest = new() { Kind = "cart", Identity = "c", Call = new() { Session = session, Round = 1 } } }))
+                .GrainReply.Failure;
 
         async Task<LinkMessage> AskAsync(LinkMessage request) =>
             (await links.AskAsync(alone.System.Address, request, TimeSpan.FromSeconds(60), Soon)).Message!;
     }
 
-    ImportRequest ImportTo(PartitionView partition, PartitionSnapshot piece) =>
-        new() { Partition = partition.Id, Piece = piece, FirstHash = partition.FirstHash, LastHash = node.Map.RangeOf(partition).Last };
+    ImportRequest ImportTo(PartitionView partition, PartitionSnapshot piece) => new()
+    {
+        Partition = partition.Id,
+        Piece = piece,
+        FirstHash = partition.FirstHash,
+        LastHash = node.Map.RangeOf(partition).Last,
+        Step = new RestoreStep { Run = 1, Number = 1, IsLast = true },
+    };
 
-    public sealed class OlderNode : IAsyncLifetime
+    public sealed class SingleNode : IAsyncLifetime
     {
         readonly NodeLinks _links = new(new LinkOptions { ConnectTimeout = WaitTimeout }, TimeProvider.System);
         InProcessCluster _cluster = null!;
@@ -169,8 +169,7 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.OlderNode node) : 
 
         public async Task InitializeAsync()
         {
-            _cluster = await InProcessCluster.StartAsync(1, configure: o =>
-                (o.DataDirectory, o.Membership) = (ActorClusterOptions.InMemory, o.Membership with { Capability = Capabilities.Tables }));
+            _cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
             await Kv.ListAsync(new(), Soon); // every partition has its leader
         }
 

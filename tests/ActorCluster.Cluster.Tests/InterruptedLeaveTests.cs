@@ -8,16 +8,11 @@ namespace ActorCluster.Cluster.Tests;
 /// <summary>Nodes whose process ends while they are leaving, and that are started again.</summary>
 public class InterruptedLeaveTests
 {
-    [Theory]
-    [InlineData(Capabilities.Leases)]
-    [InlineData(Capabilities.Current)]
-    public async Task A_restart_cancels_the_leaves_that_a_stop_began_and_restores_all_replicas(uint level)
+    [Fact]
+    public async Task A_restart_cancels_the_leaves_that_a_stop_began_and_restores_all_replicas()
     {
         await using var cluster = await InProcessCluster.StartAsync(3, configure: options =>
-        {
-            (options.OnStop, options.PlacementInterval) = (StopMeaning.Leave, TimeSpan.FromMilliseconds(50));
-            options.Membership = options.Membership with { Capability = level };
-        });
+            (options.OnStop, options.PlacementInterval) = (StopMeaning.Leave, TimeSpan.FromMilliseconds(50)));
         var put = new KvRequest { Put = new KvPut { Key = "a", Value = ByteString.CopyFromUtf8("kept") } };
         Assert.Null((await cluster.Nodes[0].Kv.ExecuteAsync("a", put, Soon)).Failure);
 
@@ -62,18 +57,14 @@ public class InterruptedLeaveTests
         }
     }
 
-    /// <summary>Below level 6 the node itself must remember that the leave was not its own. From level 6 the coordinator does.</summary>
     [Theory]
-    [InlineData(Capabilities.Leases, true)]
-    [InlineData(Capabilities.Current, false)]
-    public async Task A_leave_that_an_operator_ordered_resumes_after_a_restart(uint level, bool isOrderedBeforeTheStop)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_leave_that_an_operator_ordered_resumes_after_a_restart(bool isOrderedBeforeTheStop)
     {
         var placement = TimeSpan.FromHours(1);
         await using var cluster = await InProcessCluster.StartAsync(2, configure: options =>
-        {
-            (options.OnStop, options.PlacementInterval, options.Partitions) = (StopMeaning.Leave, placement, 1);
-            options.Membership = options.Membership with { Capability = level };
-        });
+            (options.OnStop, options.PlacementInterval, options.Partitions) = (StopMeaning.Leave, placement, 1));
         if (isOrderedBeforeTheStop) await DrainAsync();
         using var kill = new CancellationTokenSource();
         var stop = cluster.Nodes[1].PrepareStopAsync(kill.Token);

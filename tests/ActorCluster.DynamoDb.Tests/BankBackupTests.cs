@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using ActorCluster.DynamoDb.Backups;
 using ActorCluster.DynamoDb.Transfers;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Expressions;
@@ -87,20 +86,6 @@ public class BankBackupTests
         Assert.True(TemporaryHistory.HasRecovery(await TableAsync()));
 
         async Task<CatalogEntry> TableAsync() => (await node.Node.Tables.ReadCatalogAsync(Bank, default))!.Entry;
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_table_can_be_backed_up_during_an_upgrade(bool hasRecovery)
-    {
-        await using var node = await ShardedNode.StartAsync(partitions: 1, level: Capabilities.Leases);
-        await node.CreateTableAsync(Bank);
-        if (hasRecovery) await SetRecoveryAsync(node, true);
-        await PutAsync(node, "ann");
-
-        var restore = new { BackupArn = await BackUpAsync(node), TargetTableName = "restored" };
-        Assert.Equal((1, 0), await RestoreAsync(node, "RestoreTableFromBackup", restore, restore.TargetTableName));
     }
 
     static Task<JsonElement> SetRecoveryAsync(ShardedNode node, bool enabled) => node.CallAsync(

@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Text;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Tables.Values;
 
@@ -10,19 +9,6 @@ namespace ActorCluster.DynamoDb.Tests;
 public class ShardLineageTests
 {
     const string Table = "events";
-
-    [Fact]
-    public async Task A_split_during_an_upgrade_keeps_the_shards_of_the_previous_release()
-    {
-        await using var node = await ShardedNode.StartAsync(partitions: 1, level: Capabilities.Leases);
-        var reader = new ShardReader(node, (await node.CreateTableAsync(Table, hasStream: true)).GetProperty("LatestStreamArn").GetString()!);
-        var root = Assert.Single(await reader.ListAsync());
-        await node.SplitAsync(0);
-
-        var shards = await reader.ListAsync();
-        Assert.Equal((2, root), (shards.Count, shards[0]));
-        Assert.All(shards, shard => Assert.Equal((null, null), (shard.Parent, shard.End)));
-    }
 
     [Fact]
     public async Task A_reader_that_follows_the_lineage_sees_each_change_once_and_in_order()

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Admin;
 
 namespace ActorCluster.DynamoDb.Tests;
@@ -12,13 +11,10 @@ sealed class ShardedNode(InProcessCluster cluster) : IAsyncDisposable
 
     public ClusterNode Node => cluster.Nodes[0];
 
-    public static async Task<ShardedNode> StartAsync(int partitions, TimeProvider? time = null, uint level = Capabilities.Current) =>
+    public static async Task<ShardedNode> StartAsync(int partitions, TimeProvider? time = null) =>
         new(await InProcessCluster.StartAsync(1, time: time, configure: o =>
-        {
             (o.DataDirectory, o.DynamoDb, o.Partitions, o.RequestTimeout) =
-                (ActorClusterOptions.InMemory, "127.0.0.1:0", partitions, TimeSpan.FromMinutes(1));
-            o.Membership = o.Membership with { Capability = level };
-        }));
+                (ActorClusterOptions.InMemory, "127.0.0.1:0", partitions, TimeSpan.FromMinutes(1))));
 
     /// <summary>Creates a table whose key is the string <c>pk</c>, and returns its description.</summary>
     public async Task<JsonElement> CreateTableAsync(string name, bool hasStream = false) => (await CallAsync("CreateTable", new

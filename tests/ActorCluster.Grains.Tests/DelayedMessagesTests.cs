@@ -87,21 +87,6 @@ public class DelayedMessagesTests
     }
 
     [Fact]
-    public void Below_the_capability_level_a_failing_message_stays_and_nothing_new_is_stored()
-    {
-        var rig = new OutboxRig(new DeliveryLimits()) { Handler = _ => Throws, SupportsDeadLetters = false };
-        rig.Send("a", To("mail", "x"));
-        var before = rig.Part.Capture().ToArray();
-        rig.Run(10 * Minute);
-        Assert.Equal(before, rig.Part.Capture());
-        Assert.Equal(DelayReason.AwaitsUpgrade, Assert.Single(rig.Report.Summary.Delayed).Reason);
-
-        rig.SupportsDeadLetters = true;
-        rig.Run(10_000);
-        Assert.Single(rig.Letters);
-    }
-
-    [Fact]
     public void While_the_queue_is_full_messages_stay_and_are_still_retried()
     {
         var limits = new DeliveryLimits { MaxDeadLetterBytes = 700 };

@@ -23,7 +23,6 @@ public class DelayedRemindersTests
     DeliveryLimits _limits = new();
     ReminderClock _clock = null!;
     Func<TickId, Failure?> _handler = _ => null;
-    bool _supportsDeadLetters = true;
     ulong _nowMs = 1;
     ulong _index;
 
@@ -67,18 +66,16 @@ public class DelayedRemindersTests
         Assert.Null(_part.Find("k", "a").Reminders.Find("r")!.Attempts);
     }
 
-    [Theory]
-    [InlineData(false, 1_000_000, DelayReason.AwaitsUpgrade)]
-    [InlineData(true, 10, DelayReason.QueueFull)]
-    public void A_failing_tick_stays_due_while_it_cannot_become_a_dead_letter(bool isSupported, long capacity, DelayReason reason)
+    [Fact]
+    public void A_failing_tick_stays_due_while_it_cannot_become_a_dead_letter()
     {
-        (_supportsDeadLetters, _limits) = (isSupported, new DeliveryLimits { MaxDeadLetterBytes = capacity });
+        _limits = new DeliveryLimits { MaxDeadLetterBytes = 10 };
         Lead();
         Remind("a", 1_000);
         _handler = _ => Throws;
         Run(10 * Minute);
-        Assert.Equal(reason, Assert.Single(_clock.TakeDelays()).Retry.Reason);
-        Assert.Equal(isSupported, _part.Find("k", "a").Reminders.Find("r")!.Attempts is not null);
+        Assert.Equal(DelayReason.QueueFull, Assert.Single(_clock.TakeDelays()).Retry.Reason);
+        Assert.NotNull(_part.Find("k", "a").Reminders.Find("r")!.Attempts);
         _handler = _ => null;
         Run(10_000);
         Assert.Single(_ticked);
@@ -181,7 +178,7 @@ public class DelayedRemindersTests
         var endMs = _nowMs + durationMs;
         while (true)
         {
-            _clock.DeadLetters = new DeadLetterCapacity(_supportsDeadLetters, _limits.MaxDeadLetterBytes - _part.DeadLetters.Totals.Bytes);
+            _clock.DeadLetters = new DeadLetterCapacity(_limits.MaxDeadLetterBytes - _part.DeadLetters.Totals.Bytes);
             if (_clock.TryBeginRead(_nowMs, out var atMost))
                 _clock.ReadCompleted(_part.FindDue(_nowMs, atMost, _clock.Known, out var next), next, _nowMs);
             _clock.Forget(_clock.TakeToVerify(_nowMs).Where(tick => !_part.IsDue(tick)));

@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Actors;
-using ActorCluster.Protocol;
 using ActorCluster.Raft.Actors;
 using Google.Protobuf.WellKnownTypes;
 
@@ -62,20 +61,6 @@ public class EffectsClusterTests
         await grains.CallAsync<Empty>("numbering", "a", new StringValue { Value = "journal" }, TestCluster.Soon());
         Assert.Equal(["a:3"], await ReadAsync(cluster, "x", 1));
         Assert.Equal(["counter/x", "nobody/x"], (await ReadAsync(cluster, "undelivered", 2)).Order());
-    }
-
-    [Fact]
-    public async Task A_turn_with_effects_fails_with_a_reason_below_the_required_capability_level()
-    {
-        await using var cluster = await StartAsync(partitions: 1);
-        cluster.Capability = 2;
-        cluster.Publish();
-        using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (cluster.Nodes.Exists(n => n.Runtime.State.Members.Capability != 2)) await again.WaitForNextTickAsync(TestCluster.Soon());
-        var failed = await Assert.ThrowsAsync<GrainCallException>(() =>
-            cluster.Nodes[0].Runtime.Grains.CallAsync<Empty>("numbering", "a", new Int32Value { Value = 1 }, TestCluster.Soon()));
-        Assert.Equal(ErrorCode.GrainFailed, failed.Failure.Code);
-        Assert.Contains("capability level 2", failed.Message, StringComparison.Ordinal);
     }
 
     [Fact]

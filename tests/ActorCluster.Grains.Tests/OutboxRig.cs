@@ -32,8 +32,6 @@ sealed class OutboxRig
 
     public long NowMs { get; private set; } = 1;
 
-    public bool SupportsDeadLetters { get; set; } = true;
-
     /// <summary>Gets or sets the receivers' code. It returns the failure, or null to take the message.</summary>
     public Func<OutgoingMessage, Failure?> Handler { get; set; } = _ => null;
 
@@ -91,7 +89,7 @@ sealed class OutboxRig
         var endMs = NowMs + durationMs;
         while (true)
         {
-            Sender.DeadLetters = new DeadLetterCapacity(SupportsDeadLetters, _limits.MaxDeadLetterBytes - Part.DeadLetters.Totals.Bytes);
+            Sender.DeadLetters = new DeadLetterCapacity(_limits.MaxDeadLetterBytes - Part.DeadLetters.Totals.Bytes);
             var orders = Sender.Next(NowMs);
             foreach (var order in orders) Execute(order);
             var settled = Sender.TakeSettled();

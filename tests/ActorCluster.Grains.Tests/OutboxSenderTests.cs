@@ -28,7 +28,7 @@ public class OutboxSenderTests
         RenumberAfter = 5,
     };
 
-    internal static readonly DeadLetterCapacity Roomy = new(IsSupported: true, long.MaxValue);
+    internal static readonly DeadLetterCapacity Roomy = new(long.MaxValue);
 
     [Theory]
     [InlineData(1, 20)]
@@ -53,7 +53,7 @@ public class OutboxSenderTests
 
         static OutboxSender Lead(PendingMessage message, out OutboxCommand.Deliver order)
         {
-            var sender = new OutboxSender(0, new DeliveryLimits(), _ => false) { DeadLetters = Roomy with { KeepsFirstAttempt = true } };
+            var sender = new OutboxSender(0, new DeliveryLimits(), _ => false) { DeadLetters = Roomy };
             sender.Begin([message]);
             sender.Opened(Assert.IsType<OutboxCommand.Open>(Assert.Single(sender.Next(0))), 77, 0);
             order = Assert.IsType<OutboxCommand.Deliver>(Assert.Single(sender.Next(0)));

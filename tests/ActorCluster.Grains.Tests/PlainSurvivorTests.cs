@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Membership;
 using Google.Protobuf;
@@ -63,19 +62,6 @@ public sealed class PlainSurvivorTests
 
         Assert.Equal(++count, (await others[1].Runtime.Grains.CallAsync<Int32Value>("plain", "x", new Empty(), Soon)).Value);
         Assert.Equal(["BoolValue", "GrainCall", "Started", "Touch"], _received.Keys.Order(StringComparer.Ordinal));
-    }
-
-    [Fact]
-    public async Task It_ends_with_its_leader_while_a_member_runs_an_earlier_release()
-    {
-        await using var cluster = await StartAsync(new GrainOptions());
-        cluster.Capability = Capabilities.PlainSurvivors - 1;
-        cluster.Publish();
-        var first = cluster.LeaderOf("x");
-        Assert.Equal(1, await CountAsync(first));
-
-        await HandOverAsync(cluster, cluster.Nodes.First(node => node != first));
-        Assert.Equal(1, await CountAsync(first));
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -32,20 +31,6 @@ public class ReentrantClusterTests
         var failed = await Assert.ThrowsAsync<GrainCallException>(() => suspended);
         Assert.Equal((ErrorCode.Interrupted, OutcomeKind.Unknown), (failed.Error, failed.Outcome));
         Assert.Equal(total + 1, await CallAsync(survivor, new CounterGet()));
-    }
-
-    [Fact]
-    public async Task A_reentrant_call_is_rejected_until_all_members_are_upgraded()
-    {
-        await using var cluster = await StartAsync();
-        cluster.Capability = Capabilities.Reentrancy - 1;
-        cluster.Publish();
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (cluster.Nodes.Exists(node => node.Runtime.State.Members.Capability != cluster.Capability))
-            await poll.WaitForNextTickAsync(TestCluster.Soon());
-        var failed = await Assert.ThrowsAsync<GrainCallException>(() => CallAsync(cluster.Nodes[0], new CounterAdd { Amount = 1 }));
-        Assert.Contains("needs capability level 6", failed.Message, StringComparison.Ordinal);
-        Assert.Equal(0, await CallAsync(cluster.Nodes[0], new CounterGet()));
     }
 
     Task<TestCluster> StartAsync() =>

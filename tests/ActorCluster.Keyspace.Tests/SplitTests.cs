@@ -1,6 +1,5 @@
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Splitting;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Raft;
@@ -102,7 +101,7 @@ public class SplitTests
         part.Apply(new PartitionMapCommand { Map = PartitionMapView.BuildFirst(4, 3, Nodes) });
         part.Apply(new PartitionMapCommand { Split = new PlanSplit { Partition = 1, Generation = 1 } });
         var (map, machine) = (part.Current!, new PartitionStateMachine(1, new TestPartition.EchoPart()));
-        TestMerge.Apply(machine, SplitSteps.Next(Capabilities.Current, map, map.ById(1)!, machine.Place, null, timeMs: 1, clockMs: 0)!);
+        TestMerge.Apply(machine, SplitSteps.Next(map, map.ById(1)!, machine.Place, null, timeMs: 1, clockMs: 0)!);
         Assert.Equal(map.RangeOf(map.ById(1)!), machine.Place.Range);
 
         var state = new MemoryStream();

@@ -22,9 +22,6 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     /// <summary>Gets or sets the wait of a hosted node's operations until it has joined its cluster, or null if they do not wait.</summary>
     internal Func<CancellationToken, Task>? AwaitJoin { get; set; }
 
-    /// <summary>Gets the reason why puts and lists that name a lease cannot be sent, or null if they can.</summary>
-    protected virtual Failure? WhyNoLeases => null;
-
     /// <summary>Writes a value if the write's precondition holds.</summary>
     /// <returns>The key's new version.</returns>
     public async Task<ulong> WriteAsync(KeyWrite write, CancellationToken ct = default) =>
@@ -66,7 +63,6 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     public async Task<KeyPage> ListAsync(KeyQuery query, CancellationToken ct = default)
     {
         await WhenJoinedAsync(ct).ConfigureAwait(false);
-        if (query.Lease is not null && WhyNoLeases is { } tooNew) throw Error(tooNew, null);
         var (page, failure) = await KeyPages.ReadAsync(caller, query, ct).ConfigureAwait(false);
         return page ?? throw Error(failure!, null);
     }
@@ -203,7 +199,6 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     async Task<KvReply> CallAsync(KvRequest request, CancellationToken ct)
     {
         await WhenJoinedAsync(ct).ConfigureAwait(false);
-        if (request.Put is { Lease.Length: > 0 } && WhyNoLeases is { } tooNew) throw Error(tooNew, null);
         var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
         return failure is null ? answer!.KvReply : throw Error(failure, null);
     }

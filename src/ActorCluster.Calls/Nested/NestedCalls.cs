@@ -54,9 +54,6 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Gets why this run must make no further call and must fail, whatever its handler catches, or null.</summary>
     public Failure? Divergence => _divergence;
 
-    /// <summary>Gets whether the cluster's capability level lets callees compare the runs.</summary>
-    public bool HasSlots => origin.Slot != 0;
-
     public bool HasActiveCalls => Volatile.Read(ref _active) > 0;
 
     /// <summary>Gets the late calls of the earlier runs, of all handlers that serve the same message.</summary>
@@ -94,7 +91,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
     public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing, SharedPosition? batch = null)
     {
-        var hashes = CallHashes.Of(target, method, message, hasSlot: HasSlots && !IsRepeatable && !timing.IsRepeatable);
+        var hashes = CallHashes.Of(target, method, message, hasSlot: !IsRepeatable && !timing.IsRepeatable);
 
         // The handler may throw before it gets a reply.
         if (timing.IsAtMostOnce) NoteAtMostOnce();
@@ -164,7 +161,6 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Adds to the failure of the handler what its retry must know.</summary>
     public void Describe(Failure ofHandler)
     {
-        if (!HasSlots) return;
         lock (_calls)
         {
             ofHandler.LateCalls = ListLateCalls();
@@ -206,7 +202,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     public RunComparison? CompareRuns()
     {
         if (_divergence is { } divergence) return RunComparison.OfDivergence(divergence, origin.Ancestors);
-        lock (_calls) return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, mayRepeat: IsRepeatable || !HasSlots) : null;
+        lock (_calls) return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, mayRepeat: IsRepeatable) : null;
     }
 
     /// <summary>Returns what the handler's own caller must know about the calls so far.</summary>

@@ -144,13 +144,8 @@ sealed class QueryRunner(PartitionCaller caller, GrainQuerySpec query, Func<Fail
             AttemptTimeout = query.Operation == Operation.Indexes ? ProgressTimeout : null,
         };
         var (response, failure) = await caller.CallAsync(call, deadline).ConfigureAwait(false);
-        return failure is null ? response!.GrainQueryReply : new GrainQueryReply { Failure = Explained(failure) };
+        return failure is null ? response!.GrainQueryReply : new GrainQueryReply { Failure = failure };
     }
-
-    /// <summary>A node of an older release sees a request without content, and has no error code for that.</summary>
-    static Failure Explained(Failure failure) => failure.Message.EndsWith("does not handle None yet", StringComparison.Ordinal)
-        ? new(failure) { Message = "some nodes of the cluster do not support queries; finish the upgrade" }
-        : failure;
 
     async Task ReadMapAsync()
     {

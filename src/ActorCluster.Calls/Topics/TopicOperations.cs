@@ -58,7 +58,7 @@ public sealed class TopicOperations(IGrainCaller caller)
 
     /// <summary>
     /// Moves the offset of a <see cref="TopicSource"/>. A higher offset skips records, and a lower one publishes them again. If a shard is
-    /// unreachable, the source cannot be opened until this method has succeeded. All nodes need capability level 8.
+    /// unreachable, the source cannot be opened until this method has succeeded.
     /// </summary>
     /// <param name="topic">The topic's name.</param>
     /// <param name="source">The source's name.</param>

@@ -48,7 +48,6 @@ sealed class ImportTally(GrainImportOptions options)
     string ProblemOf(ImportVerdict verdict) => verdict.Status switch
     {
         ImportStatus.Changed => "the grain does not have the version in 'ifVersion'; export it again, or set the option 'existing' to skip",
-        ImportStatus.Exists when options.Existing == ExistingGrains.Replace => "some nodes do not support 'ifVersion'; finish the upgrade",
         ImportStatus.Exists => "the grain already exists; set the option 'existing' to skip or replace",
         _ => verdict.Message,
     };

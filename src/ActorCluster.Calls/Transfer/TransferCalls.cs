@@ -70,7 +70,7 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
         {
             var ends = (await PartitionsAsync(ct).ConfigureAwait(false)).Select(range => range.LastHash).ToArray();
             var batches = open
-                .GroupBy(i => (Array.BinarySearch(ends, StableHash.Of(grains[i].Identity)), grains[i].HasIfVersion))
+                .GroupBy(i => Array.BinarySearch(ends, StableHash.Of(grains[i].Identity)))
                 .SelectMany(indexes => TransferSizes.Batches(indexes, i => TransferSizes.Of(grains[i])));
             await SendConcurrentlyAsync(batches, async indexes =>
             {
@@ -78,8 +78,7 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
                 var batch = new ImportBatch { RewindsToMs = RewindsToMs, RewindNote = RewindNote, RewindOutcome = RewindOutcome };
                 batch.Grains.Add(indexes.Select(i => grains[i]));
 
-                // A node of an earlier release ignores the condition, so it must not replace such a grain.
-                batch.Replaces = replaces && !batch.Grains[0].HasIfVersion;
+                batch.Replaces = replaces;
                 var request = writes
                     ? RequestOf(batch.Grains[0].Identity, Effect.Once, () => new() { Write = batch })
                     : RequestOf(batch.Grains[0].Identity, Effect.Harmless, () => new() { Check = batch });

@@ -1,7 +1,5 @@
 using System.CommandLine;
 using ActorCluster.Cli.Rendering;
-using ActorCluster.Client;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Web.DeadLetters;
 
@@ -111,18 +109,8 @@ sealed class DeadLetterCommands
         return ids;
     }
 
-    Command Command(string name, string description, Func<DeadLetterClient, ParseResult, CancellationToken, Task<int>> run, params Symbol[] parts)
-    {
-        return _ctl.Command(name, description, RunIfSupportedAsync, parts);
-
-        async Task<int> RunIfSupportedAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
-        {
-            if (await client.Admin.MembersAsync(ct) is not { Formed: true, Capability: < Capabilities.DeadLetters })
-                return await run(client.DeadLetters, parsed, ct);
-            await _ctl.Errors.WriteLineAsync("Some nodes of the cluster do not support dead letters. Finish the upgrade.");
-            return ActorCtl.Failed;
-        }
-    }
+    Command Command(string name, string description, Func<DeadLetterClient, ParseResult, CancellationToken, Task<int>> run, params Symbol[] parts) =>
+        _ctl.Command(name, description, (client, parsed, ct) => run(client.DeadLetters, parsed, ct), parts);
 
     int Print<T>(ParseResult parsed, T view, Func<IEnumerable<string>> text)
     {

@@ -59,8 +59,7 @@ static class DoctorChecks
         nodes.Where(n => n.Silence.Length > 0).Select(n => new Finding(
                 n.Member.Name,
                 $"does not respond at {n.Member.Address}: {n.Silence}",
-                $"open that port to this machine, or specify another address: --via {n.Member.Address}=HOST:PORT. "
-                    + $"Older nodes do not support this request: finish the upgrade"))
+                $"open that port to this machine, or specify another address: --via {n.Member.Address}=HOST:PORT"))
             .Concat(nodes.Where(n => n.HttpTrouble.Length > 0).Select(n => new Finding(
                 n.Member.Name,
                 $"does not serve HTTP at {n.Member.HttpAddress}: {n.HttpTrouble}",

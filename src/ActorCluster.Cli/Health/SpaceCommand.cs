@@ -7,7 +7,6 @@ using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Protocol.Space;
 using Spectre.Console;
-using Capabilities = ActorCluster.Membership.Capabilities;
 
 namespace ActorCluster.Cli.Health;
 
@@ -44,7 +43,6 @@ sealed class SpaceCommand
     static async Task<(SpaceReport? Report, string? Gap)> QueryAsync(ActorClusterClient client, Member member, CancellationToken ct)
     {
         if (member.State is not (MemberState.Up or MemberState.Leaving)) return (null, $"{member.Name} is not included: it is {member.State}.");
-        if (member.Capability < Capabilities.SpaceReports) return (null, $"{member.Name} is not included: its release does not report sizes.");
         try
         {
             var report = await client.Admin.SpaceAsync(member.Address, ct);

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using static System.FormattableString;
 
@@ -40,12 +39,6 @@ sealed class GrainMigrateCommand
 
     async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        if (await client.Admin.MembersAsync(ct) is { Formed: true, Capability: < Capabilities.StoredMigrations })
-        {
-            await _ctl.Errors.WriteLineAsync("Some nodes of the cluster cannot store migrations. Finish the upgrade.");
-            return ActorCtl.Failed;
-        }
-
         var (kind, rate, after) = (parsed.GetRequiredValue(_kind), parsed.GetValue(_rate), parsed.GetValue(_after));
         var (listed, migrated, failed, reported) = (0L, 0L, 0L, _time.GetTimestamp());
 

@@ -5,7 +5,6 @@ using System.Text;
 using System.Text.Unicode;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Web.Repair;
@@ -95,15 +94,10 @@ sealed class RepairCommands(ActorCtl ctl)
 
     Command Command(string name, string description, Func<Target, ParseResult, CancellationToken, Task<int>> run, params Symbol[] parts)
     {
-        return ctl.Command(name, description, RunIfSupportedAsync, [_kind, _identity, .. parts]);
+        return ctl.Command(name, description, RunAsync, [_kind, _identity, .. parts]);
 
-        async Task<int> RunIfSupportedAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
-        {
-            if (await client.Admin.MembersAsync(ct) is not { Formed: true, Capability: < Capabilities.Repair })
-                return await run(new Target(client.Repair, parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_identity)), parsed, ct);
-            await ctl.Errors.WriteLineAsync("Some nodes of the cluster cannot inspect or repair grains. Finish the upgrade.");
-            return ActorCtl.Failed;
-        }
+        Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct) =>
+            run(new Target(client.Repair, parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_identity)), parsed, ct);
     }
 
     static void CheckVersion(OptionResult option)

@@ -4,7 +4,6 @@ using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Web.Workflows;
 
@@ -77,7 +76,7 @@ sealed class GrainRestoreCommand
         if (WhyUnsafe(request.Kind) is { } reason) throw new BackupException($"The kind '{request.Kind}' cannot be rewound, because {reason}");
         request = request with { IsWorkflow = await IsWorkflowAsync(client, request.Kind, ct) };
         var members = await client.Admin.MembersAsync(ct);
-        if (members.Capability < Capabilities.GrainChanges) throw new BackupException("Some nodes cannot rewind grains. Finish the upgrade.");
+        RestoreTarget.CheckLevel(members, ProtocolLevels.Oldest);
         var from = parsed.GetValue(_from) ?? members.Backup?.Place
             ?? throw new BackupException("The cluster has no continuous backup (BackupTo). Specify a backup with --from.");
         var point = await BackupPoint.OpenAsync(BackupPlaces.Open(from, _ctl.VariableOf), request.At, ct);

@@ -87,7 +87,7 @@ sealed class WorkflowCommands
         return ActorCtl.Done;
     }
 
-    /// <summary>Without an option, this returns the request that nodes of release 0.4.0 serve.</summary>
+    /// <summary>Without an option, this returns the same request as the client library.</summary>
     async Task<IMessage> StartOfAsync(ParseResult parsed, CancellationToken ct)
     {
         var (input, businessKey, reusesId) = (await _json.ReadAsync(parsed, ct), parsed.GetValue(_businessKey), parsed.GetValue(_reuseId));

@@ -78,7 +78,7 @@ sealed class WorkflowInstance(GrainClient grains, string name, string id)
         }
         catch (RequestFailedException e) when (!e.IsTransient)
         {
-            // Nodes of release 0.4.0 accept signals, but no inspection.
+            // The signal has been sent, so a rejected inspection must not fail the command.
             return null;
         }
     }

@@ -63,7 +63,7 @@ sealed class WorkflowPurgeCommand
 
     /// <summary>
     /// Reads one page at a time, which is safe because a purged instance leaves the query's range. The first failure ends the command, because a
-    /// missing right or an old node would fail each of millions of calls.
+    /// missing right would fail each of millions of calls.
     /// </summary>
     async Task PurgeManyAsync(GrainQuery query, Func<string, WorkflowInstance> instanceOf, ParseResult parsed, CancellationToken ct)
     {

@@ -43,7 +43,7 @@ public sealed class BackupClient
         {
             var manifest = new BackupManifest
             {
-                Format = cut.Capability > 0 ? ManifestFile.GatedFormat : ManifestFile.Format,
+                Format = ManifestFile.Format,
                 Capability = cut.Capability,
                 ClusterId = members.ClusterId,
                 TakenMs = (ulong)_caller.Time.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -117,13 +117,13 @@ public sealed class BackupClient
     /// <exception cref="BackupException">A restore is unfinished.</exception>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> ReleaseAsync(CancellationToken ct = default) =>
-        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.ReleaseAsync(_caller, ct);
+        await (await ReadRestoresAsync(ct)).ReleaseAsync(_caller, ct);
 
     /// <summary>Lets a new cluster accept calls without a restore, although it has found another cluster's backup.</summary>
     /// <returns>False if the cluster has data or has been restored, so that it does not wait for this decision.</returns>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> StartEmptyAsync(CancellationToken ct = default) =>
-        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.StartEmptyAsync(_caller, ct);
+        await (await ReadRestoresAsync(ct)).StartEmptyAsync(_caller, ct);
 
     /// <summary>
     /// Ends an unfinished restore, so that the cluster accepts calls again. This is a last resort: the data remains partly restored, and a grain's
@@ -132,11 +132,11 @@ public sealed class BackupClient
     /// <returns>False if no restore was unfinished.</returns>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> AbandonRestoreAsync(CancellationToken ct = default) =>
-        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.AbandonAsync(_caller, ct);
+        await (await ReadRestoresAsync(ct)).AbandonAsync(_caller, ct);
 
     /// <inheritdoc cref="RestoreState.AcceptAsync"/>
     internal async Task<bool> AcceptAbandonedAsync(CancellationToken ct) =>
-        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.AcceptAsync(_caller, ct);
+        await (await ReadRestoresAsync(ct)).AcceptAsync(_caller, ct);
 
     /// <summary>Inspects the cluster and verifies the backup, without writing.</summary>
     internal async Task<RestorePlan> PlanRestoreAsync(
@@ -147,7 +147,7 @@ public sealed class BackupClient
         // The status comes first, because it must not cover a point that is written after this one was chosen.
         var members = await MembersAsync(ct);
         var point = await BackupPoint.OpenAsync(place, options.At, ct);
-        var target = RestoreTarget.Of(members, await RestoreState.ReadAsync(_caller, members, ct), point.Manifest, options, _caller);
+        var target = RestoreTarget.Of(members, await RestoreState.ReadAsync(_caller, ct), point.Manifest, options, _caller);
         var isOwnArchive = members.ClusterId == point.Manifest.ClusterId && members.Backup?.Place == place.ToString();
         var lacking = options.At - await point.CurrentUntilAsync(isOwnArchive ? members.Backup!.RestorableMs : 0, ct);
         var plan = new RestorePlan(point, target, options, _caller, _leaders.RootOf, _access, _admin) { Lacking = lacking ?? TimeSpan.Zero };
@@ -163,7 +163,14 @@ public sealed class BackupClient
         }
     }
 
+    async Task<RestoreState> ReadRestoresAsync(CancellationToken ct)
+    {
+        await MembersAsync(ct);
+        return await RestoreState.ReadAsync(_caller, ct);
+    }
+
     /// <summary>Waits while a node that has just started responds, because it knows no capability level and would pass for an old cluster.</summary>
+    /// <exception cref="BackupException">The cluster is too old.</exception>
     async Task<Protocol.Admin.Members> MembersAsync(CancellationToken ct)
     {
         for (var began = _caller.Time.GetTimestamp(); ; await Task.Delay(PieceImport.Pause, _caller.Time, ct))
@@ -172,9 +179,10 @@ public sealed class BackupClient
             try
             {
                 var members = await _admin.MembersAsync(ct);
-                return members is { Formed: true, View: > 0 }
-                    ? members
-                    : throw new NotExecutedException(ErrorCode.NotAMember, $"{members.AnsweredBy} has not joined a cluster; retry when it has");
+                if (members is not { Formed: true, View: > 0 })
+                    throw new NotExecutedException(ErrorCode.NotAMember, $"{members.AnsweredBy} has not joined a cluster; retry when it has");
+                RestoreTarget.CheckLevel(members, ProtocolLevels.Oldest);
+                return members;
             }
             catch (RequestFailedException e) when (!isLate && e.Error is ErrorCode.NotAMember or ErrorCode.DeadlineExceeded)
             {

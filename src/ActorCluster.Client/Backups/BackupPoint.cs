@@ -36,7 +36,7 @@ sealed class BackupPoint
     {
         if (await place.ExistsAsync(BackupClient.ManifestName, ct))
         {
-            var manual = await ManifestFile.ReadAsync(place, BackupClient.ManifestName, [ManifestFile.Format, ManifestFile.GatedFormat], ct);
+            var manual = await ManifestFile.ReadAsync(place, BackupClient.ManifestName, [ManifestFile.FirstFormat, ManifestFile.Format], ct);
             return at?.ToUnixTimeMilliseconds() < (long)manual.TakenMs
                 ? throw new BackupException($"{place} has no point at or before {Format(at.Value)}; it was taken at {Format(manual.TakenMs)}")
                 : new BackupPoint(place, manual, null);

@@ -7,12 +7,11 @@ namespace ActorCluster.Client.Backups;
 /// <summary>Reads and encodes the JSON file that describes a backup.</summary>
 static class ManifestFile
 {
-    public const uint Format = 1;
+    /// <summary>The format of a manual backup.</summary>
+    public const uint Format = 2;
 
-    /// <summary>
-    /// The format of a backup that needs a capability level. Tools of the previous release would restore it incompletely, so they must reject it.
-    /// </summary>
-    public const uint GatedFormat = 2;
+    /// <summary>The format that names no capability level. Releases up to 0.7.0 wrote it for data that release 0.2.0 can restore.</summary>
+    public const uint FirstFormat = 1;
 
     public static string ProgramVersion { get; } = typeof(ManifestFile).Assembly.GetName().Version?.ToString(3) ?? "";
 

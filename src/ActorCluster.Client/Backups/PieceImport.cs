@@ -8,11 +8,11 @@ namespace ActorCluster.Client.Backups;
 
 /// <summary>
 /// Imports a piece of a backup into the partitions that own its hashes, even while they split under the load.
-/// Invariant: each hash is imported once. A range is sent again only if it was not executed, or if its partition tracks the steps.
+/// Invariant: each hash is imported once. A range may be sent again, because its partition tracks the steps.
 /// </summary>
 /// <param name="caller">Calls the partitions.</param>
-/// <param name="firstStep">The first step to send; an interrupted restore has completed the earlier ones. If null, steps are not tracked.</param>
-sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
+/// <param name="firstStep">The first step to send; an interrupted restore has completed the earlier ones.</param>
+sealed class PieceImport(PartitionCaller caller, RestoreStep firstStep)
 {
     /// <summary>The time that is allowed without progress, for leaders to be elected or a split to finish.</summary>
     public static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(1);
@@ -48,7 +48,7 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
         PieceShares? shares = null;
         for (var hasMore = true; hasMore;)
         {
-            var responses = await SendToRangeAsync(caller, import.FirstHash, import.LastHash, RequestOf, isIdempotent: import.Step is not null, ct);
+            var responses = await SendToRangeAsync(caller, import.FirstHash, import.LastHash, RequestOf, ct);
             hasMore = responses.Exists(response => response.ImportReply.HasMore);
         }
 
@@ -76,14 +76,13 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
         })
         {
             // Sending a large piece again would only slow a busy leader further.
-            AttemptTimeout = import.Step is null ? null : caller.RequestTimeout,
+            AttemptTimeout = caller.RequestTimeout,
         };
     }
 
     /// <summary>Sends each partition a request for its share of a hash range, and returns the responses.</summary>
     public static async Task<List<LinkMessage>> SendToRangeAsync(
-        PartitionCaller caller, ulong firstHash, ulong lastHash, Func<PartitionRange, PartitionRequest> requestOf, bool isIdempotent,
-        CancellationToken ct)
+        PartitionCaller caller, ulong firstHash, ulong lastHash, Func<PartitionRange, PartitionRequest> requestOf, CancellationToken ct)
     {
         var responses = new List<LinkMessage>();
         var began = caller.Time.GetTimestamp();
@@ -103,15 +102,14 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
             ct.ThrowIfCancellationRequested();
             if (left.Length < ends.Length) began = caller.Time.GetTimestamp();
             foreach (var failure in ends.Select(end => end.Failure).OfType<Failure>())
-                if (!MayRetry(failure, isIdempotent) || caller.Time.GetElapsedTime(began) > RetryTimeout) throw ClusterRequestException.From(failure);
+                if (!MayRetry(failure) || caller.Time.GetElapsedTime(began) > RetryTimeout) throw ClusterRequestException.From(failure);
             await Task.Delay(Pause, caller.Time, ct);
         }
     }
 
     /// <summary>A partition may have no leader yet, or a slow one. A full node needs an operator, so its error is not delayed.</summary>
-    static bool MayRetry(Failure failure, bool isIdempotent) =>
-        (isIdempotent || failure.Outcome == OutcomeKind.NotExecuted)
-        && failure.Cause != ErrorCode.Overloaded
+    static bool MayRetry(Failure failure) =>
+        failure.Cause != ErrorCode.Overloaded
         && (failure.Code == ErrorCode.DeadlineExceeded || RetryRules.IsWrongTarget(failure.Code));
 
     static IEnumerable<PartitionRange> Within(PartitionRange range, IEnumerable<PartitionRange> partitions) => partitions
@@ -120,8 +118,8 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
 
     async Task SendAsync(ImportRequest[] imports, bool isLast, CancellationToken ct)
     {
-        if (imports.Length == 0 || ++_steps < firstStep?.Number) return;
-        foreach (var import in imports) import.Step = firstStep is null ? null : new RestoreStep(firstStep) { Number = _steps, IsLast = isLast };
+        if (imports.Length == 0 || ++_steps < firstStep.Number) return;
+        foreach (var import in imports) import.Step = new RestoreStep(firstStep) { Number = _steps, IsLast = isLast };
         await Task.WhenAll(imports.Select(import => SendAsync(caller, import, ct)));
     }
 }

@@ -44,15 +44,6 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     /// <summary>The highest version and the highest generation of an epoch in any partition of the backup.</summary>
     readonly NumberFloor _highest = new() { Generation = 1 };
 
-    /// <summary>Gets whether the target cluster has the capability level to store when grains were changed.</summary>
-    public bool KeepsChanges { get; init; }
-
-    /// <summary>Gets whether the target cluster has the capability level to store the ID of a message's turn.</summary>
-    public bool KeepsTurnIds { get; init; }
-
-    /// <summary>Gets whether all replicas of the target cluster pass a dead letter's request context to its retry.</summary>
-    public bool KeepsLetterContexts { get; init; }
-
     /// <summary>Records a piece's processed messages, leases and transactions. Call it for every piece before the first is written.</summary>
     /// <param name="partition">The piece's partition.</param>
     /// <param name="piece">The piece.</param>
@@ -97,7 +88,7 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
             var session = _taken.GetValueOrDefault(route);
             if (WasProcessed(sequence, session)) continue;
             all++;
-            if (!KeepsTurnIds || (!hasIds && session is not { SessionId: > 0 })) withNewIds++;
+            if (!hasIds && session is not { SessionId: > 0 }) withNewIds++;
         }
 
         return (all, withNewIds);
@@ -170,11 +161,10 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     {
         var grains = GrainStates.Parser.ParseFrom(state.State);
         grains.EffectsHeld = true;
-        grains.KeepsChanges = KeepsChanges;
+        grains.KeepsChanges = true;
         if (grains.Locks.Count > 0) MarkCommitted(grains.Locks);
         // Failures in the other cluster do not count here: the time limits start again.
         foreach (var reminder in grains.Grains.SelectMany(grain => grain.Reminders)) (reminder.Attempts, reminder.FollowsInterrupted) = (null, false);
-        foreach (var letter in grains.DeadLetters.Where(_ => !KeepsLetterContexts)) letter.Context = ByteString.Empty;
         foreach (var channel in grains.Channels)
         {
             foreach (var pending in channel.Pending.ToArray())
@@ -225,8 +215,7 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
         var sequence = attempts?.FirstAttempt?.Sequence ?? pending.Sequence;
 
         // Backups of release 0.4.0 and earlier lack the session's ID.
-        if (!KeepsTurnIds) message.Restored = null;
-        else if (id > 0)
+        if (id > 0)
             message.Restored ??= new() { ClusterId = manifest.ClusterId, Partition = message.Partition, SessionId = id, Sequence = sequence };
         message.Restored?.Round += attempts?.FailedRuns ?? 0;
         message.Partition = rootOf(message.Identity);

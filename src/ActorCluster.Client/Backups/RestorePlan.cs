@@ -13,13 +13,7 @@ sealed class RestorePlan(
     AdminClient admin)
     : IAsyncDisposable
 {
-    readonly Restore _restore = new(point.Manifest, rootOf)
-    {
-        KeepsChanges = target.KeepsChanges,
-        KeepsTurnIds = target.KeepsTurnIds,
-        KeepsLetterContexts = target.KeepsLetterContexts,
-    };
-
+    readonly Restore _restore = new(point.Manifest, rootOf);
     readonly HashSet<ulong> _tables = [];
     ArchivePin? _pin;
 
@@ -73,7 +67,7 @@ sealed class RestorePlan(
     public async Task<BackupManifest> RunAsync(IProgress<BackupProgress>? progress, CancellationToken ct)
     {
         var import = new PieceImport(caller, Target.FirstStep);
-        var erasure = Target.Replaces ? new Erasure { DroppedTables = { Target.State!.Tables.Except(_tables).Order() } } : null;
+        var erasure = Target.Replaces ? new Erasure { DroppedTables = { Target.State.Tables.Except(_tables).Order() } } : null;
         await _restore.BeginAsync(import, erasure, ct);
         await RestoreSplits.RunAsync(admin, point.Manifest.Parts, caller.Time, ct);
         await new RestoreRounds(point, _restore, import, progress).RunAsync(Target.Lanes, ct);

@@ -11,21 +11,13 @@ namespace ActorCluster.Client.Backups;
 /// <param name="Tables">The IDs of the tables that any partition knows.</param>
 sealed record RestoreState(bool HasData, RestoreStep Latest, bool IsFinished, IReadOnlySet<ulong> Tables)
 {
-    /// <summary>The capability level from which partitions track the steps of a restore.</summary>
-    const uint ResumableLevel = 7;
-
-    /// <summary>Returns the state, or null if the cluster is too old to report it.</summary>
-    /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
-    public static async Task<RestoreState?> ReadAsync(PartitionCaller caller, Protocol.Admin.Members members, CancellationToken ct) =>
-        members.Capability < ResumableLevel ? null : await ReadAsync(caller, ct);
-
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public static async Task<RestoreState> ReadAsync(PartitionCaller caller, CancellationToken ct)
     {
         var responses = await PieceImport.SendToRangeAsync(caller, 0, ulong.MaxValue, range => new PartitionRequest("", Effect.Harmless, _ => new()
         {
             CutRequest = new() { Step = CutStep.Inspect, Partition = range.Partition, FirstHash = range.FirstHash, LastHash = range.LastHash },
-        }), isIdempotent: true, ct);
+        }), ct);
         var replies = responses.ConvertAll(response => response.CutReply);
         var steps = replies.ConvertAll(reply => reply.Restore ?? new RestoreStep());
         var latest = steps.MaxBy(step => (step.Run, step.Number))!;

@@ -8,16 +8,10 @@ namespace ActorCluster.Client.Backups;
 
 /// <summary>What a restore finds in the cluster that it is about to write, and how it therefore begins.</summary>
 /// <param name="Members">The cluster's ID and capability level.</param>
-/// <param name="State">Its earlier restores, or null if it is too old to report them.</param>
-/// <param name="FirstStep">The first step to import, or null if the cluster is too old to track steps.</param>
-sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State, RestoreStep? FirstStep)
+/// <param name="State">Its earlier restores.</param>
+/// <param name="FirstStep">The first step to import.</param>
+sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState State, RestoreStep FirstStep)
 {
-    /// <summary>The capability level from which a restore can replace all data or hold deliveries, and a message keeps its turn's ID.</summary>
-    const uint ExactLevel = 8;
-
-    /// <summary>The capability level from which the retry of a dead letter has the request context of its message.</summary>
-    const uint ContextLevel = 10;
-
     /// <summary>Increment this whenever a backup is divided into other steps, so that such a tool does not resume an older tool's restore.</summary>
     const ulong StepsVersion = 2;
 
@@ -29,39 +23,28 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
 
     public string ClusterId => Members.ClusterId;
 
-    /// <summary>Gets whether the cluster has keys, grains or tables, or is too old to report that.</summary>
-    public bool HasData => State?.HasData != false;
-
-    /// <summary>Gets whether grains store their last changes, which needs the same capability level as steps.</summary>
-    public bool KeepsChanges => FirstStep is not null;
-
-    public bool KeepsTurnIds => Members.Capability >= ExactLevel;
-
-    public bool KeepsLetterContexts => Members.Capability >= ContextLevel;
+    /// <summary>Gets whether the cluster has keys, grains or tables.</summary>
+    public bool HasData => State.HasData;
 
     /// <summary>Gets whether the restore continues an interrupted one of the same backup.</summary>
-    public bool Resumes => State is { IsFinished: false } && State.Latest.Run == FirstStep?.Run;
+    public bool Resumes => !State.IsFinished && State.Latest.Run == FirstStep.Run;
 
     /// <summary>Gets whether the restore first deletes all data.</summary>
-    public bool Replaces => FirstStep is { Replaces: true };
+    public bool Replaces => FirstStep.Replaces;
 
     /// <summary>Gets whether deliveries wait after the restore, because it or an earlier one has held them.</summary>
-    public bool Holds => FirstStep is { Holds: true };
+    public bool Holds => FirstStep.Holds;
 
     /// <summary>Gets whether all the cluster's data stems from an interrupted restore, so that the cluster has none of its own to lose.</summary>
     public bool HasOnlyLeftovers => State is { IsFinished: false, Latest: { BeganEmpty: true } or { Replaces: true } };
 
     /// <exception cref="BackupException">The cluster is too old for the restore, or the result would mix two points.</exception>
     public static RestoreTarget Of(
-        Protocol.Admin.Members members, RestoreState? state, BackupManifest manifest, RestoreOptions options, PartitionCaller caller)
+        Protocol.Admin.Members members, RestoreState state, BackupManifest manifest, RestoreOptions options, PartitionCaller caller)
     {
+        CheckLevel(members, manifest.Capability);
         var replace = options.Replace;
-        var level = Math.Max(manifest.Capability, replace || options.Hold ? ExactLevel : 0);
-        if (members.Capability < level)
-            throw new BackupException($"the restore needs capability level {level}, "
-                + $"and the cluster has level {members.Capability}; upgrade all its nodes first");
-        var target = new RestoreTarget(members, state, FirstStep: null);
-        if (state is null) return target;
+        var target = new RestoreTarget(members, state, new RestoreStep());
         var latest = state.Latest;
         var holds = options.Hold || latest.Holds;
         var isSequential = latest.Source == SourceOf(manifest, latest.Replaces, SequentialVersion);
@@ -80,6 +63,14 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
         return target with { FirstStep = first };
     }
 
+    /// <exception cref="BackupException">The cluster's nodes would ignore a part of what a restore sends.</exception>
+    public static void CheckLevel(Protocol.Admin.Members members, uint level)
+    {
+        if (members.Capability < level)
+            throw new BackupException($"the restore needs capability level {level}, "
+                + $"and the cluster has level {members.Capability}; upgrade all its nodes first");
+    }
+
     /// <summary>Returns why the pending messages of a cluster's backup may have taken effect in data that the restore keeps, or null.</summary>
     public string? WhyMessagesRepeat(string sourceCluster)
     {
@@ -92,10 +83,9 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
     /// <summary>Returns this target with the data and the tables that callers have written since it was inspected.</summary>
     public async Task<RestoreTarget> RefreshAsync(PartitionCaller caller, CancellationToken ct)
     {
-        if (State is null || FirstStep is null) return this;
         var now = await RestoreState.ReadAsync(caller, ct);
         var first = FirstStep.Clone();
-        if (!Resumes) first.BeganEmpty = !now.HasData && Members.Capability >= ExactLevel;
+        if (!Resumes) first.BeganEmpty = !now.HasData;
         return this with { State = State with { HasData = now.HasData, Tables = now.Tables }, FirstStep = first };
     }
 

@@ -59,7 +59,7 @@ sealed partial class BackupOperations(DynamoDbService service) : ITableWork
     public async Task DoAsync(TaskLease lease)
     {
         var task = lease.Task;
-        if (task is { AtMs: 0, Step: TaskStep.Copy, After: null } && await _copying.CanSealAsync(lease.Token))
+        if (task is { AtMs: 0, Step: TaskStep.Copy, After: null })
         {
             task.Source = await _history.HoldAsync(task, lease.Token);
             await _copying.ChooseTimeAsync(lease);

@@ -16,7 +16,7 @@ static class ShardNames
     const string SequenceStart = "1";
 
     /// <summary>
-    /// Returns the id of a shard. An original shard has the id of release 982f35f. The id of a child begins with the time at which it was opened,
+    /// Returns the id of a shard. An original shard has the id of release 0.2.0. The id of a child begins with the time at which it was opened,
     /// as at Amazon, so it sorts after its parent's.
     /// </summary>
     public static string OfShard(ulong stream, StreamShard shard)
@@ -57,7 +57,7 @@ static class ShardNames
 /// <param name="Id">The table's ID, which distinguishes it from a later table with the same name.</param>
 /// <param name="Stream">The stream's id.</param>
 /// <param name="Partition">The shard's partition.</param>
-/// <param name="First">The shard's first position. It is omitted for an original shard, whose iterators have the format of release 982f35f.</param>
+/// <param name="First">The shard's first position. It is omitted for an original shard, whose iterators have the format of release 0.2.0.</param>
 /// <param name="Position">The first record to read; 0: the oldest there is.</param>
 /// <param name="MadeMs">When, in milliseconds since 1970.</param>
 sealed record ShardIterator(string Table, ulong Id, ulong Stream, uint Partition, ulong First, ulong Position, ulong MadeMs)

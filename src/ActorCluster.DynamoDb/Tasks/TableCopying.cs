@@ -28,10 +28,7 @@ sealed class TableCopying(DynamoDbService service)
             await _copy.KnownFromAsync((await service.Directory.FindAsync(table.Name)).Definition, default));
 
     /// <summary>Returns a time that includes every acknowledged write, in milliseconds since 1970.</summary>
-    public async Task<ulong> LatestAsync(CancellationToken ct = default) => Math.Max(await _copy.LatestAsync(ct) ?? 0, service.NowMs);
-
-    /// <summary>Returns whether the cluster's capability level allows a consistent cut.</summary>
-    public async Task<bool> CanSealAsync(CancellationToken ct) => await _copy.LatestAsync(ct) is not null;
+    public async Task<ulong> LatestAsync(CancellationToken ct = default) => Math.Max(await _copy.LatestAsync(ct), service.NowMs);
 
     /// <summary>Sets a task's time to the present, once all partitions keep the history of its source.</summary>
     public async Task ChooseTimeAsync(TaskLease lease)

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains.Execution;
@@ -52,8 +51,7 @@ readonly struct BatchRules(CallDispatcher calls)
     string? ObstacleOfGrain(long nowMs)
     {
         if (!Grain.Options.GroupCommit) return "its kind has GroupCommit = false";
-        if (calls.Commits.Log.Batches is not { } batches) return "the grain is not durable";
-        if (Services.Capability < batches.Level) return "not all nodes are upgraded";
+        if (calls.Commits.Log.Batches is null) return "the grain is not durable";
         if (Services.BatchExclusions.IsPaused(calls.Activation, nowMs)) return "a recent batch was rejected";
         return Grain.Filters.Select(filter => FilterObstacles.GetOrAdd(filter.GetType(), ObstacleOfFilter)).FirstOrDefault(text => text is not null);
     }
@@ -66,7 +64,6 @@ readonly struct BatchRules(CallDispatcher calls)
         if (handler.Shape is { IsStream: true }) return "it is a stream";
         // The runtime cannot hold back a handler's own HTTP or database request, so by default such a handler starts on committed state.
         if (handler.MayAwait && !handler.Traits.HasGroupCommit && !Grain.Methods.Traits.HasGroupCommit) return "it can await and lacks [GroupCommit]";
-        if (call.MayHaveCommitted && Services.Capability < Capabilities.BatchedKeys) return "not all nodes are upgraded";
         if (Services.Crashes.IsSuspect(call.Retried?.Work)) return "a crash has interrupted the call";
         if (call.IsDuplicate) return "the call is a duplicate";
         return Services.BatchExclusions.IsExcluded(Grain.Kind, handler.Key) ? "it has blocked on a call of its own" : null;

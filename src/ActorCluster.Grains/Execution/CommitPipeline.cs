@@ -1,11 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
-using Google.Protobuf;
 
 namespace ActorCluster.Grains.Execution;
 
@@ -86,30 +84,29 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         return Failed(Lost(failure.Message));
     }
 
+    /// <summary>Returns the log entry that commits the changes of a batch.</summary>
     public GrainCommand EntryOf(TurnResult changes)
     {
         var entry = turns.Command(changes);
-        var level = services.Capability;
-        if (level >= Capabilities.Effects)
-        {
-            entry.OnlyInTerm = true;
-            turns.Shorten(entry);
-        }
+        // A node that has lost and regained the leadership must not commit what it computed before.
+        entry.OnlyInTerm = true;
+        entry.ChangedBy = services.ApplicationVersion;
+        if (entry.Effects is { } effects) Stamp(effects, entry.BaseVersion);
 
-        if (level < Capabilities.Tables && entry.Effects is { } effects)
-        {
-            // Older members would not store the trace parent, and the replicas would diverge.
-            foreach (var reminder in effects.Reminders) reminder.TraceParent = "";
-        }
-
-        for (var i = 0; level >= Capabilities.NestedCalls && i < entry.Effects?.Reminders.Count; i++)
-            entry.Effects.Reminders[i].Serial = turns.Grain.Epoch.HashWith(entry.BaseVersion);
-        for (var i = 0; level >= Capabilities.ComparedCalls && i < entry.Effects?.Messages.Count; i++)
-            entry.Effects.Messages[i].RequestedMs = (ulong)services.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (level < Capabilities.GrainIndexes) entry.IndexValues = ByteString.Empty;
-        if (level >= Capabilities.GroupCommit) turns.ToDelta(entry);
-        if (level >= Capabilities.GrainChanges) entry.ChangedBy = services.ApplicationVersion;
+        // The replicas have the previous state, so the entry needs only the bytes that were appended or changed.
+        turns.Shorten(entry);
+        turns.ToDelta(entry);
         return entry;
+    }
+
+    /// <summary>Adds the values that must stay the same in every attempt to deliver a reminder's tick or a message.</summary>
+    void Stamp(TurnEffects effects, ulong baseVersion)
+    {
+        // The ticks of a reminder that is set again are new calls, even at the same due time.
+        for (var i = 0; i < effects.Reminders.Count; i++) effects.Reminders[i].Serial = turns.Grain.Epoch.HashWith(baseVersion);
+
+        var nowMs = (ulong)services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        for (var i = 0; i < effects.Messages.Count; i++) effects.Messages[i].RequestedMs = nowMs;
     }
 
     async Task CommitAsync(Batch batch)

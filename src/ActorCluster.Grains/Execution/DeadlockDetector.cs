@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Model;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Execution;
@@ -12,11 +11,11 @@ sealed class DeadlockDetector(CallDispatcher calls)
 {
     Invocation? Blocker => calls.Scheduler.Stack?.Innermost;
 
-    /// <summary>Returns a running detector, or null if the cluster cannot search for deadlocks yet.</summary>
-    public static DeadlockDetector? Start(CallDispatcher calls)
+    /// <summary>Returns a running detector.</summary>
+    public static DeadlockDetector Start(CallDispatcher calls)
     {
-        var detector = calls.Services.Capability >= Capabilities.Reentrancy ? new DeadlockDetector(calls) : null;
-        detector?.CheckLater();
+        var detector = new DeadlockDetector(calls);
+        detector.CheckLater();
         return detector;
     }
 

@@ -27,8 +27,6 @@ sealed class ExecutionServices(NodeContext node)
 
     public long NowMs => node.NowMs;
 
-    public uint Capability => node.Capability;
-
     public CallTimeouts CallTimeouts => node.CallTimeouts;
 
     public HandlerLog FaultLog => node.FaultLog;

@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Model;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Execution;
@@ -88,12 +87,6 @@ readonly struct Interleaving(CallDispatcher calls)
 
     Failure? WhyNot(Invocation call)
     {
-        var services = calls.Services;
-        if (services.Capability < Capabilities.Reentrancy)
-            return Failures.NotExecuted(
-                ErrorCode.Refused,
-                $"{call.Handler.Key} is reentrant, which needs capability level {Capabilities.Reentrancy}; " +
-                $"the cluster has level {services.Capability} until all members are upgraded");
         if (IsFull(calls.Scheduler.Interleaved))
             return Failures.NotExecuted(
                 ErrorCode.Overloaded,

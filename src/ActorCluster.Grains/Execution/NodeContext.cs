@@ -2,8 +2,6 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
-using Google.Protobuf;
 
 namespace ActorCluster.Grains.Execution;
 
@@ -37,9 +35,6 @@ sealed class NodeContext(KeyspaceState state, NodeLinks links, GrainOptions opti
     public uint Capability => state.Members.Capability;
 
     public CallTimeouts CallTimeouts => new(options.RequestTimeout, time);
-
-    /// <summary>Returns the name of a writer for a log entry, or nothing while some members would not store it.</summary>
-    public ByteString Stamp(string writer) => Capability >= Capabilities.GrainChanges ? ByteString.CopyFromUtf8(writer) : ByteString.Empty;
 
     public void After(TimeSpan delay, Action action) => _ = Task.Delay(delay, time)
         .ContinueWith(_ => action(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

@@ -226,7 +226,7 @@ public sealed class Turn : ICallingTurn
 
     NestedCalls? BeginNestedCalls()
     {
-        if (Grain.Scope.Level() < Capabilities.NestedCalls || TurnIds.OriginOfCalls(this) is not { } origin) return null;
+        if (TurnIds.OriginOfCalls(this) is not { } origin) return null;
         var call = _request.Call!;
         var isRepeatable = _request.Handler.Traits.IsRepeatable || (Grain.Options.AllowRepeatedCalls ?? Grain.Scope.AllowsRepeatedCalls);
         var isKeyed = _request.Origin == CallOrigin.KeyedCall && !isRepeatable && Grain.Scope.Level() >= Capabilities.ContinuedRuns;

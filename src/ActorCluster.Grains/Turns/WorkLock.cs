@@ -21,15 +21,8 @@ readonly ref struct WorkLock
     /// <summary>Gets the work, or null outside a turn. The turn can have ended while this thread waited for the lock.</summary>
     public UnitOfWork? Work => _locked is { IsSealed: false } ? _locked : null;
 
-    /// <exception cref="InvalidOperationException">No turn is running, or the cluster does not support effects yet.</exception>
-    public UnitOfWork WorkForEffects
-    {
-        get
-        {
-            var work = OpenWork(GrainMember.Effect);
-            return _grain.Scope.Missing() is { } missing ? throw new InvalidOperationException(missing) : work;
-        }
-    }
+    /// <exception cref="InvalidOperationException">No turn is running.</exception>
+    public UnitOfWork WorkForEffects => OpenWork(GrainMember.Effect);
 
     /// <inheritdoc cref="WorkForEffects"/>
     public EffectsOfTurn Effects => WorkForEffects.Effects;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Keyspace;
@@ -97,7 +96,7 @@ public sealed class CutService : IDisposable
         if (_state.HashesOf(replica) != new HashRange(request.FirstHash, request.LastHash)) return new CutReply { Failure = HasOtherHashes(replica) };
         Forget(key);
         _taken[key] = new CheckpointReader(state, _time.GetTimestamp());
-        return new CutReply { Address = _state.Address, Capability = replica.ImportLevel };
+        return new CutReply { Address = _state.Address, Capability = _state.Members.Capability };
     }
 
     async ValueTask<CutReply> ArchiveAsync(CutRequest request, PartitionReplica replica, CancellationToken deadline)
@@ -141,16 +140,11 @@ public sealed class CutService : IDisposable
         if ((RequestValidation.CheckPiece(request.Piece) ?? NumberFloors.Check(request.Highest)) is { } wrong)
             return new ImportReply { Failure = wrong };
 
-        // Finding the level of a piece parses all of it.
-        var ofPiece = _state.Members.Capability >= Capabilities.Current ? 0 : Commands.LevelOf(request.Piece);
-        var level = Math.Max(ofPiece, request.Step is null ? 0 : Capabilities.Archives);
-        if (request is { Erasure: not null } or { Step: { Replaces: true } or { IsAccepted: true } })
-            level = Math.Max(level, Capabilities.ExactRestores);
-
         // A full node must accept the steps that empty it.
         var frees = request is { Erasure: not null } or { Step.Replaces: true, Highest: not null } or { Releases: true };
-        var admission = Admit(request.Partition, level, needsMemory: !frees);
+        var admission = Admit(request.Partition, needsMemory: !frees);
         if (admission.IsRejected) return new ImportReply { Failure = admission.Failure };
+        if (request.Step is null) return new ImportReply { Failure = OldClients.Rejection("the step of its restore") };
         var replica = admission.Replica;
         var range = new HashRange(request.FirstHash, request.LastHash);
         if (!Owns(replica, range)) return new ImportReply { Failure = HasOtherHashes(replica) };
@@ -165,20 +159,15 @@ public sealed class CutService : IDisposable
         return new ImportReply { Failure = reply?.Failure ?? failure, HasMore = reply?.Found == true };
     }
 
-    /// <summary>Tools of the previous release do not send the highest numbers, so their first piece raises them by the clock alone.</summary>
-    NumberFloor? FloorOf(ImportRequest request, PartitionReplica replica) =>
-        _state.Members.Capability >= Capabilities.NumberFloors && (request.Highest is not null || replica.VersionFloor == 0)
-            ? NumberFloors.Above(request.Highest ?? new NumberFloor(), replica.NowMs)
-            : null;
+    /// <summary>A restore without data sends no highest numbers, so a partition that has no floor yet takes one from the clock alone.</summary>
+    static NumberFloor? FloorOf(ImportRequest request, PartitionReplica replica) =>
+        request.Highest is not null || replica.VersionFloor == 0 ? NumberFloors.Above(request.Highest ?? new NumberFloor(), replica.NowMs) : null;
 
     bool Owns(PartitionReplica replica, HashRange range) =>
         _state.HashesOf(replica) is { } own && own.Contains(range.First) && own.Contains(range.Last);
 
-    /// <summary>Admits a request on the leader. A cluster that does not support backups is reported before the partition is looked up.</summary>
-    AdmissionResult Admit(uint partition, uint level = 0, bool needsMemory = false, bool isForRestore = true) =>
-        (_state.Fence ?? _dispatcher.CheckLevel(Capabilities.Tables, "backups")) is { } unsupported
-            ? new AdmissionResult(unsupported)
-            : _dispatcher.Admit(RequestTarget.OfId(partition) with { IsForRestore = isForRestore }, level: level, needsMemory: needsMemory);
+    AdmissionResult Admit(uint partition, bool needsMemory = false, bool isForRestore = true) =>
+        _dispatcher.Admit(RequestTarget.OfId(partition) with { IsForRestore = isForRestore }, needsMemory: needsMemory);
 
     static Failure HasOtherHashes(PartitionReplica replica) =>
         Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {replica.Partition.Id} has been split or merged since the request was routed");

@@ -57,14 +57,13 @@ sealed class RequestDispatcher(KeyspaceState state, DeadlineTokens deadlines)
 
     /// <summary>
     /// Admits a valid request. Clients can observe the order of the checks: the node is not fenced, it knows the map, the partition exists and is
-    /// the one that the caller expects, the node has a replica, the replica is the leader, no restore is in progress or required, the cluster
-    /// has the capability level, and memory is free.
+    /// the one that the caller expects, the node has a replica, the replica is the leader, no restore is in progress or required, and memory
+    /// is free.
     /// </summary>
     /// <param name="target">The request's partition.</param>
     /// <param name="anyReplica">Whether a follower may execute the request.</param>
-    /// <param name="level">The capability level that the request needs.</param>
     /// <param name="needsMemory">Whether the request makes the partition's state grow.</param>
-    public AdmissionResult Admit(in RequestTarget target, bool anyReplica = false, uint level = 0, bool needsMemory = false)
+    public AdmissionResult Admit(in RequestTarget target, bool anyReplica = false, bool needsMemory = false)
     {
         if (state.Fence is { } fence) return new(fence);
         if (state.Map is not { } map) return new(KeyspaceState.NoMap());
@@ -80,19 +79,8 @@ sealed class RequestDispatcher(KeyspaceState state, DeadlineTokens deadlines)
             return new(status.LeaderReady ? RestoreSteps.Unfinished() : state.NotLeader(partition), partition);
         if (state.Members.Archive is { IsClosed: true } archive && !replica.HasRestoreBegun && !target.IsForRestore)
             return new(status.LeaderReady ? RestoreSteps.Required(archive.LostCluster) : state.NotLeader(partition), partition);
-        return new(CheckCapacity(replica, level, needsMemory), partition, map, replica, isLeader, status.Term);
+        return new(needsMemory ? replica.Full() : null, partition, map, replica, isLeader, status.Term);
     }
-
-    /// <summary>Runs the last two checks of <see cref="Admit"/>, for a feature that learns only later whether a request writes.</summary>
-    public Failure? CheckCapacity(PartitionReplica replica, uint level, bool needsMemory, string feature = KeyspaceState.AnyFeature) =>
-        CheckLevel(level, feature) ?? (needsMemory ? replica.Full() : null);
-
-    /// <summary>
-    /// Returns why the cluster cannot serve a feature yet, or null. A node without a map does not know the cluster's level, so its failure is one
-    /// that the caller retries at another node.
-    /// </summary>
-    public Failure? CheckLevel(uint level, string feature) =>
-        state.Members.Capability >= level ? null : state.Map is null ? KeyspaceState.NoMap() : state.TooNew(level, feature);
 
     /// <summary>Returns a token that is canceled after a timeout, or when the caller stops waiting if that is sooner.</summary>
     /// <param name="timeout">The longest time that the request may take.</param>

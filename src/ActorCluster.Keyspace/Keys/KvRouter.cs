@@ -1,7 +1,5 @@
 using ActorCluster.Calls;
 using ActorCluster.Links;
-using ActorCluster.Membership;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Keyspace.Actors;
@@ -19,12 +17,6 @@ public sealed class KvRouter(KeyspaceState state, PartitionCaller caller, Partit
 {
     readonly PartitionCaller _caller = caller;
 
-    /// <summary>
-    /// Gets the reason why leases are unavailable, or null. A leader that runs an older version would append the lease ID to its log without
-    /// interpreting it, and only newer replicas would act on it.
-    /// </summary>
-    protected override Failure? WhyNoLeases => state.TooNew(Capabilities.Leases);
-
     /// <summary>Executes a request.</summary>
     /// <param name="key">The key that selects the partition: the request's own key, or any key of the partition for <c>open_session</c>.</param>
     /// <param name="request">The request. The caller must not modify it afterward.</param>
@@ -37,7 +29,6 @@ public sealed class KvRouter(KeyspaceState state, PartitionCaller caller, Partit
             && state.Map is { } map && state.Whom(map.Find(key).Id, isRead: true, attempt: 0) == state.Address;
         if (readsLocally && await here!.ExecuteAsync(request, _caller.AttemptTimeout).UntilAsync(ct) is { Failure: null } read) return read;
         if ((RequestValidation.CheckKey(key) ?? RequestValidation.Check(request)) is { } invalid) return new KvReply { Failure = invalid };
-        if (Commands.LevelOf(request) == Capabilities.Leases && WhyNoLeases is { } tooNew) return new KvReply { Failure = tooNew };
         if (request.Turn is { } turn)
             return (await PutInTurnAsync(request.Put, request.IdempotencyKey, TimeSpan.FromMilliseconds(turn.WaitMs), ct)).Reply;
         var routed = PartitionRequest.Of(key, request);

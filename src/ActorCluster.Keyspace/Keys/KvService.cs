@@ -45,7 +45,7 @@ public sealed class KvService(KeyspaceState state, KeyspaceOptions options, Dead
     {
         if ((RequestValidation.Check(request) ?? RequestValidation.CheckUnbound(request.IdempotencyKey)) is { } invalid) return Fail(invalid);
         // The replica checks the memory budget before each proposal, because a put may first wait for its turn.
-        var admission = _dispatcher.Admit(TargetOf(request, asked), anyReplica: request.Get is not null, Commands.LevelOf(request));
+        var admission = _dispatcher.Admit(TargetOf(request, asked), anyReplica: request.Get is not null);
         if (admission.IsRejected) return Fail(admission.Failure, admission.Partition?.Id ?? 0);
         _records.Attach(admission.Replica, request.Session, nested);
         var wait = TimeSpan.FromMilliseconds(request.Turn?.WaitMs ?? request.Watch?.WaitMs ?? 0);

@@ -51,7 +51,6 @@ public sealed class MapChanges(MembershipService membership, NodeLinks links, Ti
     internal async Task<PartitionMapReply> PlanAsync(
         ulong order, Func<PartitionMapView, ValueTask<(PartitionMapCommand? Command, Failure? Refused)>> plan, CancellationToken ct)
     {
-        if (membership.Current.Capability < Capabilities.IdempotentOrders) order = 0;
         while (membership.Current.Partitions is { } known)
         {
             var (command, refused) = await plan(PartitionMapView.Of(known));

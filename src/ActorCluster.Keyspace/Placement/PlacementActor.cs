@@ -121,17 +121,15 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         if (members.Partitions is not { } known) return;
         var map = ViewOf(known);
         if (_plans++ % LooksPerAssessment == 0) services.Space?.Assess(map, members, Staying(members), services.NowMs);
-        // Leaders that run an earlier version do not report their load.
-        var isMeasured = members.Capability >= Capabilities.Tables;
-        var mayEvenOut = !isMeasured || ++_looks > PatientLooks || _loads.HasAllOf(map);
-        if (PlanFor(members, map, isMeasured, mayEvenOut) is { } plan)
+        var mayEvenOut = ++_looks > PatientLooks || _loads.HasAllOf(map);
+        if (PlanFor(members, map, mayEvenOut) is { } plan)
             Propose(context, new PartitionMapCommand { ExpectedVersion = map.Version, Map = plan });
-        else if (isMeasured && services.Merges?.Decide(services.NowMs, map, _loads.Loads) is { } merge)
+        else if (services.Merges?.Decide(services.NowMs, map, _loads.Loads) is { } merge)
             Propose(context, new PartitionMapCommand { Merge = merge });
     }
 
     /// <summary>Runs the policy. It is a pure function, so it is not run again on inputs that produced no plan.</summary>
-    PartitionMap? PlanFor(MembershipSnapshot members, PartitionMapView map, bool isMeasured, bool mayEvenOut)
+    PartitionMap? PlanFor(MembershipSnapshot members, PartitionMapView map, bool mayEvenOut)
     {
         // Space that becomes free is noticed with the next sample of the loads.
         var version = _loads.Version + _earlier.Version + (services.Space?.Version ?? 0);
@@ -146,7 +144,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         var space = services.Space?.Read(map, members, services.NowMs);
         var plan = _earlier.Confirm(
             _loads.Loads,
-            loads => _policy.PlanWithin(space, map, standing, leaving, zones, isMeasured ? loads : null, mayEvenOut, members.Capability));
+            loads => _policy.PlanWithin(space, map, standing, leaving, zones, loads, mayEvenOut, members.Capability));
         if (plan is null) _leftAlone = (members, version, mayEvenOut);
         return plan;
     }

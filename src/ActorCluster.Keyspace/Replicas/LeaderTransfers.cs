@@ -38,7 +38,7 @@ sealed class LeaderTransfers(KeyspaceState state, LeaderBalanceOptions options, 
     /// <summary>Records that this node no longer leads a group.</summary>
     public void End(GroupId group) => _running.Remove(group);
 
-    /// <summary>An older node does not report that it is impaired, so this node's own links count too.</summary>
+    /// <summary>A node may not have reported yet that it is impaired, so this node's own links count too.</summary>
     bool IsFit(NodeUid node) =>
         state.Members.Find(node) is { State: MemberState.Up, IsImpaired: false }
         && state.Members.Find(state.Self)?.Node.Fitness?.DownLinks.Contains(node.Value) != true;

@@ -1,5 +1,4 @@
 using ActorCluster.Keyspace.Batching;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
@@ -31,7 +30,7 @@ public sealed partial class PartitionReplica
         ByteString command, CancellationToken ct, ClockStamp clock = default, bool continuesInline = false)
     {
         var status = group.Status;
-        var mayShare = Cluster?.Members.Capability >= Capabilities.SharedEntries && command.Length <= KeyspaceLimits.SharedCommandBytes
+        var mayShare = command.Length <= KeyspaceLimits.SharedCommandBytes
             && status.Role == RaftRole.Leader && (clock.Term == 0 || clock.Term == status.Term);
         if (!mayShare || !_gate.TryEnter()) return ProposeStampedAsync(command, clock, ct);
         if (!TryAdmit(command.Length))

@@ -295,9 +295,6 @@ public sealed partial class PartitionReplica(
             };
     }
 
-    /// <inheritdoc cref="IPartitionPart.ImportLevel"/>
-    internal uint ImportLevel => machine.ImportLevel;
-
     /// <inheritdoc cref="PartitionStateMachine.IsRestoring"/>
     internal bool IsRestoring => machine.IsRestoring;
 

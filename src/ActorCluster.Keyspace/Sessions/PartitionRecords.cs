@@ -1,5 +1,4 @@
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Keyspace.Actors;
@@ -23,7 +22,7 @@ sealed class PartitionRecords(KeyspaceState state, KeyspaceOptions options, Dead
         if (session is null || request is null) return;
         session.Nested = replica?.Nested.MarkIfForgotten(request) ?? request;
         session.NestedCapacityKib = CapacityKib();
-        if (replica is null || state.Members.Capability < Capabilities.ComparedCalls || !replica.Nested.CanRenew(request)) return;
+        if (replica is null || !replica.Nested.CanRenew(request)) return;
 
         // The reply does not wait for this commit. If it fails, the next run proposes it again.
         _ = replica.ProposeWithIndexAsync(Commands.Renew(request, replica.NowMs), deadlines.After(options.RequestTimeout)).AsTask();

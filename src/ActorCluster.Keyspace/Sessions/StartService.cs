@@ -33,9 +33,9 @@ sealed class StartService(KeyspaceState state, KeyspaceOptions options, Deadline
         if (start.Keyed is { Run: null } or { Id: not ['\n', ..] }) return Failures.NotExecuted(ErrorCode.InvalidArgument, "the run is incomplete");
 
         // The failure of a run replaces its record, so even a full node accepts it.
-        var level = start.Keyed is null ? Capabilities.ComparedCalls : Capabilities.ContinuedRuns;
-        var admission = _dispatcher.Admit(RequestTarget.OfKey(start.Identity), level: level, needsMemory: start.Keyed?.HasFailed != true);
+        var admission = _dispatcher.Admit(RequestTarget.OfKey(start.Identity), needsMemory: start.Keyed?.HasFailed != true);
         if (admission.IsRejected) return admission.Failure;
+        if (start.Keyed is not null && state.TooNew(Capabilities.ContinuedRuns) is { } tooNew) return tooNew;
 
         var command = start.Keyed is { } keyed
             ? new PartitionCommand { RecordRun = keyed }

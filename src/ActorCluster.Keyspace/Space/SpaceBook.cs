@@ -41,7 +41,7 @@ sealed class SpaceBook
         }
 
         var silent = members.Members.Values
-            .Where(member => member is { State: MemberState.Up, Node.Capability: >= Capabilities.SpaceReports } && !_reports.ContainsKey(member.Uid))
+            .Where(member => member.State == MemberState.Up && !_reports.ContainsKey(member.Uid))
             .Select(member => member.Uid).ToList();
         foreach (var node in silent) _knownSinceMs.TryAdd(node, nowMs);
         return new ClusterSpace(map, _reports) { Awaited = silent.Where(node => nowMs - _knownSinceMs[node] < FirstReportMs).ToHashSet() };

@@ -77,7 +77,7 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
 
     (ByteString Command, ClockStamp Clock)? NextStep(PartitionMapView map, PartitionView partition, PartitionReplica replica) =>
         replica.ClockForEnd is { } clock
-        && SplitSteps.Next(state.Members.Capability, map, partition, replica.Place, replica.Carried, replica.NowMs, clock.Ms) is { } command
+        && SplitSteps.Next(map, partition, replica.Place, replica.Carried, replica.NowMs, clock.Ms) is { } command
             ? (command, clock)
             : null;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
@@ -53,7 +52,6 @@ sealed class DeliveryWarnings : IDisposable
     {
         var others = _member.Membership.Current.Members.Values
             .Where(m => m.Uid != _member.Identity.Uid && m.State is MemberState.Up or MemberState.Leaving)
-            .Where(m => m.Node.Capability >= Capabilities.DeadLetters)
             .OrderBy(m => m.Uid.Value)
             .ToList();
         foreach (var gone in _reported.Keys.Except(others.Select(m => m.Uid))) _reported.TryRemove(gone, out _);

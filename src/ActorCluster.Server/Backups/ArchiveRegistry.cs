@@ -1,6 +1,5 @@
 using ActorCluster.Calls;
 using ActorCluster.Client.Backups;
-using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Membership;
 using Microsoft.Extensions.Logging;
@@ -26,7 +25,6 @@ sealed partial class ArchiveRegistry(Archive archive, ActorClusterOptions option
     /// <exception cref="BackupException">No point may be written.</exception>
     public async Task UpdateAsync(CancellationToken ct)
     {
-        if (member.Membership.Current.Capability < Capabilities.ExactRestores) return;
         if (State is { LostCluster.Length: > 0 } && await RestoreState.ReadAsync(caller, ct) is { IsFinished: true, Latest.Run: > 0 })
             await CommitAsync(new ArchiveFound { Opens = true }, ct);
         if (!IsKnown) await ClaimAsync(ct);

@@ -1,5 +1,4 @@
 using ActorCluster.Client.Backups;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Links;
 using Microsoft.Extensions.Logging;
@@ -54,8 +53,7 @@ sealed partial class BackupRounds : IAsyncDisposable
         using var stalled = new CancellationTokenSource(StallTimeout, _time);
         using var round = CancellationTokenSource.CreateLinkedTokenSource(stalled.Token, _stop.Token);
         _writer.Progress = () => stalled.CancelAfter(StallTimeout);
-        var error = _services.State.TooNew(Capabilities.Archives, "continuous backups")?.Message
-            ?? await _services.TryAsync(_ => WritePointAsync(round.Token), _stop.Token);
+        var error = await _services.TryAsync(_ => WritePointAsync(round.Token), _stop.Token);
         if (_stop.IsCancellationRequested) return;
         Report(error);
         if (await _services.TryAsync(_ => _writer.CompactAsync(_options.BackupInterval / 2, round.Token), _stop.Token) is { } failed && error is null)
@@ -128,7 +126,6 @@ sealed partial class BackupRounds : IAsyncDisposable
     {
         var state = _services.State;
         var status = state.Backup = Describe(state.Backup ?? new BackupStatus());
-        if (state.Members.Capability < Capabilities.Archives) return;
         var report = new CutRequest { Step = CutStep.Archived, Status = status, Archived = { archived } };
         foreach (var address in state.Members.Members.Keys.Select(state.AddressOf).OfType<string>())
         {
@@ -156,7 +153,7 @@ sealed partial class BackupRounds : IAsyncDisposable
         if (oldest is null) return status;
         status.OldestMs = oldest.TakenMs;
 
-        // The size of what an earlier release has written is unknown.
+        // The size of what release 0.4.0 has written is unknown.
         var isCounted = oldest.WrittenBytes > 0 && newest.WrittenBytes >= oldest.WrittenBytes;
         status.ArchiveBytes = isCounted ? oldest.Bytes() + newest.WrittenBytes - oldest.WrittenBytes : 0;
         return status;

@@ -130,8 +130,7 @@ sealed class SpaceMonitor : IDisposable
     {
         foreach (var member in members)
         {
-            if (member is { State: MemberState.Up or MemberState.Leaving, Node.Capability: >= Capabilities.SpaceReports })
-                _links.Send(member.Address, message());
+            if (member is { State: MemberState.Up or MemberState.Leaving }) _links.Send(member.Address, message());
         }
     }
 

@@ -246,9 +246,6 @@ sealed class GrainNode : IDisposable
     public (ulong TimeMs, ulong ClockMs)? TimesForEnd(GroupId group) =>
         _state.Replica(group) is { ClockForEnd: { } clock } replica ? (replica.NowMs, clock.Ms) : null;
 
-    /// <summary>Gets the cluster's capability level, as this node knows it.</summary>
-    public uint Capability => _state.Members.Capability;
-
     /// <summary>Returns whether a replica is in service.</summary>
     public bool Has(GroupId group) => _state.Replica(group) is not null;
 

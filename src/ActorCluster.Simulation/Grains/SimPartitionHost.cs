@@ -140,7 +140,7 @@ sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
         var state = GrainRun.StateOf(replica);
         running.ExpireKeys(partition.Group);
         if (running.TimesForEnd(partition.Group) is var (timeMs, clockMs))
-            Propose(replica, SplitSteps.Next(running.Capability, map, partition, state.Place, state.Carried, timeMs, clockMs));
+            Propose(replica, SplitSteps.Next(map, partition, state.Place, state.Carried, timeMs, clockMs));
         if (map.CarriedBy(partition.Group) is { } half) StandFirst(node.Replica(half.Group));
         if (SplitSteps.IsDue(partition, state.Place) || map.StandsStill(partition.Group)) return;
         if (partition.IsSettled && replica.Core.Voters.Order().SequenceEqual(partition.Replicas.Order())) return;

@@ -31,7 +31,7 @@ sealed partial class GrainRun
 
     void StartFitness(SimNode node, SimTime time, Action<long, Action> atSender)
     {
-        // A simulated node rejects a ping, as an older release does.
+        // A simulated node rejects a ping, which measures the round trip as well.
         var links = new NodeLinks(new LinkOptions(), time)
         {
             Carrier = (to, ping, timeout, ct) => Ask(node.Index, AddressOf(node.Index), atSender, to, ping, timeout, time, ct),

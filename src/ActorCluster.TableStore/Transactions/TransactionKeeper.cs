@@ -1,7 +1,6 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
 using Google.Protobuf;
@@ -57,7 +56,6 @@ public sealed class TransactionKeeper(
                 else _seen.Remove(led.Partition.Id);
             }
 
-            if (state.Members.Capability < Capabilities.DecisionExpiry) return;
             var replicas = state.Led.Select(led => state.Replica(led.Partition.Group)).OfType<PartitionReplica>();
             await Task.WhenAll(replicas.Where(replica => replica.Part<TablePart>().DecisionsDueMs <= replica.NowMs).Select(ExpireDecisionsAsync));
         }

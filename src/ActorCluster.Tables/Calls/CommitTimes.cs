@@ -6,8 +6,8 @@ using ActorCluster.Tables.Keys;
 namespace ActorCluster.Tables.Calls;
 
 /// <summary>
-/// Supplies the times that a transaction's coordinator has left out, for a leader that is about to propose the command. Clients of release 982f35f
-/// send no times, and neither does a node that finishes another caller's transaction. It is safe to call from any thread.
+/// Supplies the times that a transaction's coordinator has left out, for a leader that is about to propose the command. A node that finishes
+/// another caller's transaction sends no times. It is safe to call from any thread.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommitTimes(TableCaller tables)

@@ -41,11 +41,11 @@ public sealed class TableCopy(TableCaller tables)
     }
 
     /// <summary>Returns a time that is not before any acknowledged change, whatever the skew between the partitions' clocks.</summary>
-    /// <returns>Milliseconds since 1970, or null if the cluster is below capability level 6 and keeps no commit times.</returns>
-    public async Task<ulong?> LatestAsync(CancellationToken ct)
+    /// <returns>Milliseconds since 1970.</returns>
+    public async Task<ulong> LatestAsync(CancellationToken ct)
     {
         var clocks = await SendToAllAsync(Effect.None, new TableRequest { AskTransaction = new AskTransaction() }, ct).ConfigureAwait(false);
-        return clocks.All(c => c.Transaction.KeepsCommitTimes) ? clocks.Max(c => c.Transaction.ClockMs) : null;
+        return clocks.Max(c => c.Transaction.ClockMs);
     }
 
     /// <summary>
@@ -53,11 +53,8 @@ public sealed class TableCopy(TableCaller tables)
     /// decision is dated later, and the copy's reads resolve the transactions that were decided earlier.
     /// </summary>
     /// <exception cref="TableCallException">A partition is not available.</exception>
-    public async Task SealAsync(ulong atMs, CancellationToken ct)
-    {
-        if (await LatestAsync(ct).ConfigureAwait(false) is null) return;
-        await SendToAllAsync(Effect.Harmless, new TableRequest { AdvanceClock = new AdvanceClock { ToMs = atMs + 1 } }, ct).ConfigureAwait(false);
-    }
+    public Task SealAsync(ulong atMs, CancellationToken ct) =>
+        SendToAllAsync(Effect.Harmless, new TableRequest { AdvanceClock = new AdvanceClock { ToMs = atMs + 1 } }, ct);
 
     /// <summary>Takes back in a copy what was changed in the table after a moment: the newest change first, so that in the end each item is what it
     /// was before the first one.</summary>

@@ -1,4 +1,3 @@
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
@@ -37,11 +36,8 @@ sealed class DeadLetterOperations(IAdminQueries node)
     /// <summary>Runs an operation. A null result means that the letter does not exist.</summary>
     async Task<(T? Result, Failure? Failure)> RunAsync<T>(Func<DeadLetterClient, Task<T?>> operation) where T : class
     {
-        if (node.DeadLetters is not { } letters || node.Members() is not { Formed: true } members)
+        if (node.DeadLetters is not { } letters || node.Members() is not { Formed: true })
             return (null, Failures.NotExecuted(ErrorCode.NotAMember, "this node has not joined a cluster yet"));
-        if (members.Capability < Capabilities.DeadLetters)
-            return (null, Failures.NotExecuted(
-                ErrorCode.InvalidArgument, "some nodes of the cluster do not support dead letters; finish the upgrade"));
         try
         {
             return await operation(letters) is { } result

@@ -114,7 +114,7 @@ sealed record DeliverySummaryView(
 }
 
 sealed record DelayedView(
-    [property: Description("AwaitsDeployment, HandlerFails, QueueFull, AwaitsUpgrade, Unavailable, TimeZoneMissing or SlowReceiver.")] string Reason,
+    [property: Description("AwaitsDeployment, HandlerFails, QueueFull, Unavailable, TimeZoneMissing or SlowReceiver.")] string Reason,
     string Kind,
     string Method,
     ulong Messages,

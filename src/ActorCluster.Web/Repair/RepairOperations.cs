@@ -1,5 +1,4 @@
 using ActorCluster.Links.Access;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
@@ -12,10 +11,8 @@ sealed class RepairOperations(IAdminQueries node)
 {
     public Task<RepairReply> SendAsync(HttpContext http, Caller? caller, RepairRequest request, string idempotencyKey, CancellationToken deadline)
     {
-        if (node.Repair is not { } client || node.Members() is not { Formed: true } members)
+        if (node.Repair is not { } client || node.Members() is not { Formed: true })
             return Fail(ErrorCode.NotAMember, "this node has not joined a cluster yet");
-        if (members.Capability < Capabilities.Repair)
-            return Fail(ErrorCode.InvalidArgument, "some nodes of the cluster cannot inspect or repair grains; finish the upgrade");
         (request.By, request.From) = (caller?.Name ?? "", $"{http.Connection.RemoteIpAddress}:{http.Connection.RemotePort}");
         request.Inspect?.Restricted |= caller is { Role: not AccessRole.Operator };
         request.Inspect?.ForReader |= caller is { Role: AccessRole.Reader };

@@ -7,7 +7,7 @@ sealed record WorkflowFilter(InstanceStatus? Status, int? Version, string? Busin
 {
     public bool IsEmpty => this is (null, null, null, null, null);
 
-    /// <summary>Adds the conditions. It names a property that release 0.4.0 lacks only for a business key.</summary>
+    /// <summary>Adds the conditions.</summary>
     public GrainQuery Select(GrainQuery instances) => instances.Where(string.Join(" and ", Conditions()));
 
     IEnumerable<string> Conditions()

@@ -136,7 +136,6 @@ sealed record WorkflowView(
 
     sealed record Reply(State State, LastEntry? End);
 
-    /// <summary>A node of release 0.4.0 omits the business key and the custom status.</summary>
     sealed record State(
         InstanceStatus Status, int Version, long StartedMs, long StatusMs, string Reason, int Entries, int Signals, bool IsCancelRequested,
         WorkflowParentView? Parent, string? BusinessKey, string? CustomStatus);

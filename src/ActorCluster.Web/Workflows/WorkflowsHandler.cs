@@ -43,7 +43,7 @@ sealed partial class WorkflowsHandler(IKvOperations node, IAdminQueries admin, D
         return ReadAsync(request, "InspectWorkflow", new { afterSignal }, (_, inspection) => inspection, ct);
     });
 
-    /// <summary>Without an option, this sends the request that nodes of release 0.4.0 serve. So does <see cref="SignalAsync"/>.</summary>
+    /// <summary>The options select the method, which is a part of what the record of an idempotency key compares.</summary>
     public ValueTask StartAsync(WorkflowRequest request) => RespondWithValueAsync(request, ifEmpty: null, (input, ct) =>
     {
         var (businessKey, reusesId) = (request.NonEmpty("businessKey"), request.Flag("reuseId"));
@@ -99,16 +99,8 @@ sealed partial class WorkflowsHandler(IKvOperations node, IAdminQueries admin, D
 
     static Reply Rejection(ErrorCode code, string message) => (null, Failures.NotExecuted(code, message));
 
-    /// <summary>Returns the cause of a rejection. A node of release 0.4.0 names none, so its messages decide while it can be a member.</summary>
-    ErrorCode CodeOf(Failure rejection) => rejection.Message.Split(' ', 3) switch
-    {
-        _ when rejection.Cause is ErrorCode.InvalidArgument or ErrorCode.NotFound or ErrorCode.Conflict => rejection.Cause,
-        _ when admin.Members()?.Capability >= Membership.Capabilities.RefusalCauses => ErrorCode.Refused,
-        ["invalid" or "specify", ..] => ErrorCode.InvalidArgument,
-        ["workflow", ..] when rejection.Message.EndsWith(WorkflowKinds.Missing, StringComparison.Ordinal) => ErrorCode.NotFound,
-        ["workflow", ..] or ["the", "workflow", ..] => ErrorCode.Conflict,
-        _ => ErrorCode.Refused,
-    };
+    static ErrorCode CodeOf(Failure rejection) =>
+        rejection.Cause is ErrorCode.InvalidArgument or ErrorCode.NotFound or ErrorCode.Conflict ? rejection.Cause : ErrorCode.Refused;
 
     async Task<Reply> ReadAsync(
         WorkflowRequest request, string method, object message, Func<WorkflowView, ByteString, ByteString> select, CancellationToken ct)

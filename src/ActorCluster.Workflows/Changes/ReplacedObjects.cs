@@ -1,8 +1,8 @@
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// The objects whose changes an earlier release could not record, and that the code has replaced with the step's result. Another reference to such
-/// an object lacks the change.
+/// The objects whose changes releases 0.6.0 and 0.7.0 could not record, and that the code has replaced with the step's result. Another reference
+/// to such an object lacks the change.
 /// </summary>
 sealed class ReplacedObjects(WorkflowData data)
 {

@@ -139,7 +139,7 @@ sealed class InstanceRequests(WorkflowGrain grain)
         if (identity == 0) return false;
         if (identity == State.InputIdentity) return true;
 
-        // An earlier release has stored no identity, but the journal has the input until the instance continues as new.
+        // Release 0.5.0 and earlier have stored no identity, but the journal has the input until the instance continues as new.
         var first = grain.Journal.At(1).Value;
         return HashOf(first, businessKey) == State.InputHash && identity == InputIdentity.Of(type, first, businessKey, State.InputHash);
     }

@@ -14,8 +14,8 @@ sealed class Journal(
     WorkflowGrain grain, EntryStore entries, DurableDictionary<string, Entry> pending, DurableDictionary<string, StopOperations> stopping)
 {
     /// <summary>
-    /// Gets whether deleting the instance could leave children running. A node of release 0.6.0 finishes a range without removing its mark, which
-    /// then counts only until the children have ended.
+    /// Gets whether deleting the instance could leave children running. Release 0.6.0 has finished ranges without removing their marks, so a
+    /// mark counts only until the children have ended.
     /// </summary>
     public bool IsStoppingChildren => stopping.Count > 0 && pending.Any(row => row.Value.Child is not null);
 

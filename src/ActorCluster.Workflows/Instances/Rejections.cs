@@ -3,7 +3,6 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Workflows;
 
 /// <summary>Creates the exceptions with which an instance rejects a request.</summary>
-/// <remarks>A node of release 0.4.0 derives the HTTP status from the first word of the message, and a later one from the cause.</remarks>
 static class Rejections
 {
     /// <summary>The request is malformed, or exceeds a limit.</summary>

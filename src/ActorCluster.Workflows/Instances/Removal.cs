@@ -1,7 +1,6 @@
 namespace ActorCluster.Workflows;
 
 /// <summary>Deletes an instance that has ended, when its retention expires or it is purged, and later its ID. Only turns use it.</summary>
-/// <remarks>What remains of a purged instance is what remains of an expired one, so nodes of earlier releases can take over.</remarks>
 sealed class Removal(WorkflowGrain grain)
 {
     const string NotExpired = "the workflow's retention has not expired";

@@ -51,7 +51,7 @@ sealed class SignalInbox(WorkflowGrain grain, DurableDictionary<string, SignalWo
         ? Invariant($"{name.ToUpperInvariant()}\n{number:D19}")
         : Invariant($"{name.ToUpperInvariant()}\t{StableIds.Of(key, "", 0):N}\n{number:D19}");
 
-    /// <summary>Namesakes share a range of keys, because that is where a node of release 0.4.0 searches for them.</summary>
+    /// <summary>Namesakes share a range of keys, because release 0.4.0 has stored them there.</summary>
     Buffered? FindOldest(string name, string key, Type type) => signals.Range(KeyOf(name, key, 0), KeyOf(name, key, long.MaxValue))
         .Where(row => SignalTypes.Is(row.Value, type))
         .Select(row => new Buffered(row.Key, name, row.Value))

@@ -15,7 +15,7 @@ static class InputIdentity
     /// <param name="type">The type of the input.</param>
     /// <param name="input">Its JSON.</param>
     /// <param name="businessKey">The key with which it is started.</param>
-    /// <param name="instance">The exact hash of the first start, because a node of release 0.5.0 replaces only that when it reuses an ID.</param>
+    /// <param name="instance">The exact hash of the first start, because release 0.5.0 has replaced only that when it reused an ID.</param>
     public static ulong Of(Type type, string input, string businessKey, ByteString instance)
     {
         if (input is not ['{' or '[', ..]) return 0;

@@ -32,7 +32,7 @@ sealed partial class InstanceState : IPartlyHiddenState
     /// <summary>Gets whether the code has yet to learn that it is canceled.</summary>
     public bool IsCancelPending => IsCancelRequested && CancelPosition == 0;
 
-    /// <summary>Gets whether only the ID is left. A node of release 0.4.0 starts such an ID without clearing the flag.</summary>
+    /// <summary>Gets whether only the ID is left. Release 0.4.0 has started such IDs without clearing the flag.</summary>
     public bool IsOnlyRemembered => HasExpired && Status == Status.NotStarted;
 
     public InstanceState WithoutJournal() => new(this) { ShortJournal = ByteString.Empty };

@@ -6,7 +6,7 @@ sealed partial class Execution
     RecordedChanges? _recorded;
     ReplacedObjects? _replaced;
 
-    /// <summary>Gets whether the history has changes that an earlier release has recorded, and that the code needs.</summary>
+    /// <summary>Gets whether the history has changes that release 0.6.0 or 0.7.0 has recorded, and that the code needs.</summary>
     public bool HasRecordedChanges => _recorded is not null;
 
     /// <summary>Gets the name of the operations whose order an operator must confirm, or null.</summary>

@@ -379,7 +379,7 @@ sealed partial class Execution
         {
             var result = main.GetAwaiter().GetResult();
 
-            // The result could claim work that has not run. An instance that an earlier release has completed must still replay.
+            // The result could claim work that has not run. An instance that release 0.7.0 or earlier has completed must still replay.
             if (_staysCanceled && _state.Status != Status.Completed) return new() { Type = EntryType.Ended, Status = Status.Canceled };
             return new Entry { Type = EntryType.Ended, Status = Status.Completed, Value = result };
         }

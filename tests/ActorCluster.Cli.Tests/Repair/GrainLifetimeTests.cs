@@ -1,7 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Grains;
@@ -146,14 +145,6 @@ public sealed class GrainLifetimeTests : IAsyncLifetime
         Assert.Equal("""{"Total":1,"Note":""}""", orphan.StateJson);
         await _client.Repair.DeleteStateAsync("removed", "ann", orphan.Version);
         Assert.Equal(ErrorCode.UnknownKind, (await Assert.ThrowsAnyAsync<RequestFailedException>(() => InspectAsync("ann", "removed"))).Error);
-    }
-
-    [Fact]
-    public async Task A_cluster_that_is_not_fully_upgraded_rejects_a_repair()
-    {
-        await StartAsync(1, Carts(OneSecond), options => options.Membership = options.Membership with { Capability = Capabilities.Leases });
-        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => _client.Repair.ReplaceStateAsync("cart", "ann", "{}", 0));
-        Assert.Contains("upgrade all nodes", rejected.Message);
     }
 
     static Action<GrainKinds> Carts(GrainKindOptions options) => kinds => kinds.Add<CartGrain>("cart", options);

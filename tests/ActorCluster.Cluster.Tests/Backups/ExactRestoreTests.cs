@@ -222,7 +222,7 @@ public sealed class ExactRestoreTests
     [InlineData(7, 0)]
     public void A_restore_counts_the_messages_whose_session_the_backup_lacks(ulong sessionId, long withNewIds)
     {
-        var restore = new Restore(new() { Parts = { new BackupPart { LastHash = ulong.MaxValue } } }, _ => 0) { KeepsTurnIds = true };
+        var restore = new Restore(new() { Parts = { new BackupPart { LastHash = ulong.MaxValue } } }, _ => 0);
         var pending = new ChannelState { Pending = { Message(sequence: 1), Message(sequence: 2), Message(sequence: 1, unusedChannel: 9) } };
         var grains = new PartState { Part = Restore.GrainsPart, State = new GrainStates { Channels = { pending } }.ToByteString() };
 

@@ -21,11 +21,12 @@ public interface ITill : IGrain
     Task Forward(string till);
 }
 
-/// <summary>Counts each sale twice: in another grain, which a retried handler calls again, and in its own state.</summary>
-public sealed class TillGrain(TimeProvider time) : ReplicatedGrain<CounterState>, ITill
+/// <summary>Counts each sale in another grain and in its own state, and reports each run of its handler.</summary>
+public sealed class TillGrain(TimeProvider time, Action reportRun) : ReplicatedGrain<CounterState>, ITill
 {
     public async Task Sell()
     {
+        reportRun();
         await Grains.CallAsync<CounterValue>("counter", Identity, new CounterAdd { Amount = 1 });
         await Task.Delay(TimeSpan.FromMilliseconds(20), time);
         State.Value++;
@@ -42,14 +43,12 @@ public sealed class TillGrain(TimeProvider time) : ReplicatedGrain<CounterState>
     }
 }
 
-/// <summary>
-/// Tests that the transfers with which a healthy cluster balances its leaders run no handler twice. The cluster has the capability level before
-/// nested calls were deduplicated, so that the counter shows every run.
-/// </summary>
+/// <summary>Tests that the transfers with which a healthy cluster balances its leaders run no handler twice.</summary>
 public sealed class PlannedTransferSimulationTests
 {
-    static readonly GrainSimulationOptions Calm =
-        new() { Nodes = 3, Partitions = 2, Faults = [], IsNetworkReliable = true, Capability = Capabilities.NestedCalls - 1 };
+    static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 2, Faults = [], IsNetworkReliable = true };
+
+    int _runs;
 
     [Fact]
     public void A_handler_that_runs_alone_calls_another_grain_once() => Check(grains => grains.Till("a").Sell());
@@ -73,11 +72,12 @@ public sealed class PlannedTransferSimulationTests
     [Fact]
     public void The_handler_of_a_placed_grain_calls_another_grain_once() => Check(grains => grains.Till("a").Sell(), new NotOnLeader());
 
-    static Func<TimeProvider, GrainKinds> Tills(IGrainPlacement? placement) =>
-        time => new GrainKinds().Add("till", () => new TillGrain(time), new GrainKindOptions { Placement = placement });
+    Func<TimeProvider, GrainKinds> Tills(IGrainPlacement? placement) =>
+        time => new GrainKinds().Add("till", () => new TillGrain(time, () => _runs++), new GrainKindOptions { Placement = placement });
 
-    static void Check(Func<IGrainCaller, Task> sell, IGrainPlacement? placement = null) => GrainSimulation.Check(Tills(placement), async cluster =>
+    void Check(Func<IGrainCaller, Task> sell, IGrainPlacement? placement = null) => GrainSimulation.Check(Tills(placement), async cluster =>
     {
+        _runs = 0;
         await sell(cluster.Client(0));
         var sales = 1;
         var transfers = TransferRepeatedlyAsync(cluster);
@@ -92,6 +92,7 @@ public sealed class PlannedTransferSimulationTests
 
         await transfers;
         await cluster.HealAsync();
+        Assert.Equal(sales, _runs);
         Assert.Equal(sales, cluster.State<CounterState>("till", "a").Value);
         Assert.Equal(sales, cluster.State<CounterState>("counter", "a").Value);
     }, 2, Calm);

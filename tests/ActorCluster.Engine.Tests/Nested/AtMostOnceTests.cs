@@ -1,6 +1,5 @@
 using ActorCluster.Engine.Tests.Rules;
 using ActorCluster.Grains;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Engine.Tests.Nested;
@@ -206,13 +205,6 @@ public sealed class AtMostOnceTests : FailoverTest
 
     [Fact]
     public void It_cannot_be_read_only() => Run(AddGateways, () => AssertRejectedAsync("read-only", Gateway(Client).PayInRead()));
-
-    [Fact]
-    public void It_is_rejected_until_all_members_are_upgraded()
-    {
-        Options = Options with { Capability = Capabilities.ComparedCalls - 1 };
-        Run(AddGateways, () => AssertRejectedAsync("capability level 9", Gateway(Client).Pay()));
-    }
 
     static ICardGateway Gateway(IGrainCaller grains) => grains.CardGateway("a", "durable");
 

@@ -1,6 +1,5 @@
 using ActorCluster.Engine.Tests.Rules;
 using ActorCluster.Grains;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
@@ -11,22 +10,6 @@ namespace ActorCluster.Engine.Tests.Nested;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class DifferentRunTests : FailoverTest
 {
-    [Fact]
-    public void Until_all_members_are_upgraded_a_call_with_other_arguments_is_a_new_call()
-    {
-        Options = Options with { Capability = Capabilities.ComparedCalls - 1 };
-        Run(async () =>
-        {
-            await Probe("a").Plain(Script(async me =>
-            {
-                await me.Probe("b").Add(1 + Runs);
-                await me.Probe("c").Add(1);
-                await CrashOnce();
-            }));
-            Assert.Equal((3, 1), (await SettledAsync("b"), await Probe("c").Balance()));
-        });
-    }
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -1,6 +1,5 @@
 using ActorCluster.Engine.Tests.Rules;
 using ActorCluster.Grains;
-using ActorCluster.Membership;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Engine.Tests.Nested;
@@ -32,13 +31,13 @@ public sealed class RepeatedHandlerTests : FailoverTest
 
     [Theory]
     [MemberData(nameof(Callers))]
-    public void G12_A_nested_call_takes_effect_once(Caller caller) => AssertCharges(1, caller);
+    public void G12_A_nested_call_takes_effect_once(Caller caller) => AssertChargesOnce(caller);
 
     [Theory]
     [MemberData(nameof(Callers))]
     public void Every_run_gets_the_time_of_the_request(Caller caller)
     {
-        AssertCharges(1, caller);
+        AssertChargesOnce(caller);
         var (first, second) = (_times[0], _times[^1]);
         Assert.NotEqual(first.Now, second.Now);
         Assert.Equal(first.RequestedAt, second.RequestedAt);
@@ -61,13 +60,6 @@ public sealed class RepeatedHandlerTests : FailoverTest
         await Delay(1_000);
         Assert.Equal(Enumerable.Repeat(times[0], 4), times);
     });
-
-    [Fact]
-    public void It_takes_effect_twice_until_all_members_are_upgraded()
-    {
-        Options = Options with { Capability = Capabilities.NestedCalls - 1 };
-        AssertCharges(2, Caller.Client);
-    }
 
     [Fact]
     public void Each_of_several_equal_calls_gets_its_own_first_reply() => Run(async () =>
@@ -242,7 +234,7 @@ public sealed class RepeatedHandlerTests : FailoverTest
         Assert.Equal((2, 1), (Runs, await SettledAsync("a")));
     });
 
-    void AssertCharges(int expected, Caller caller) => Run(
+    void AssertChargesOnce(Caller caller) => Run(
         kinds => kinds.Add("worker", () => new Forwarder(), new GrainKindOptions { Workers = 1 }),
         async () =>
         {
@@ -267,7 +259,7 @@ public sealed class RepeatedHandlerTests : FailoverTest
                 Caller.Worker => Cluster.Client().CallAsync<Empty>("worker", "a", new Int32Value { Value = pay }),
                 _ => Probe("a").Plain(pay),
             });
-            Assert.Equal((expected, 1, 2), (await SettledAsync("b"), await Probe("a").Balance(), Runs));
+            Assert.Equal((1, 1, 2), (await SettledAsync("b"), await Probe("a").Balance(), Runs));
         });
 
     sealed class Forwarder : ReplicatedGrain<Empty>

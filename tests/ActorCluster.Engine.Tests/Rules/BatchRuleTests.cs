@@ -68,31 +68,26 @@ public sealed class BatchRuleTests : RuleTest
     });
 
     [Theory]
-    [InlineData(6, false)]
-    [InlineData(7, false)]
-    [InlineData(7, true)]
-    public void Calls_with_keys_are_batched_from_level_7_and_their_duplicates_do_not_run(uint level, bool areSent)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Calls_with_keys_are_batched_and_their_duplicates_do_not_run(bool areSent) => Run(async () =>
     {
-        Options = Options with { Capability = level };
-        Run(async () =>
+        var instances = new List<ProbeGrain>();
+        var add = Script(me =>
         {
-            var instances = new List<ProbeGrain>();
-            var add = Script(me =>
-            {
-                instances.Add(me);
-                me.State.Cents++;
-            });
-            await InParallel(Calls, i => Call($"sender{i}", $"key{i % 40}"));
-            await InParallel(Calls, i => Call($"sender{i}", $"key{i}"));
-            await Cluster.HealAsync();
-            Assert.Equal((Calls, Calls, 1), (await Probe("hot").Balance(), instances.Count, instances.Distinct().Count()));
-            Assert.Equal(level >= 7, _largestBatch > 1);
-
-            Task Call(string sender, string key) => areSent
-                ? Probe(sender).Plain(Script(me => me.Send(to => to.Once(key).Probe("hot").Batched(add))))
-                : Client.Once(key).Probe("hot").Batched(add);
+            instances.Add(me);
+            me.State.Cents++;
         });
-    }
+        await InParallel(Calls, i => Call($"sender{i}", $"key{i % 40}"));
+        await InParallel(Calls, i => Call($"sender{i}", $"key{i}"));
+        await Cluster.HealAsync();
+        Assert.Equal((Calls, Calls, 1), (await Probe("hot").Balance(), instances.Count, instances.Distinct().Count()));
+        Assert.True(_largestBatch > 1);
+
+        Task Call(string sender, string key) => areSent
+            ? Probe(sender).Plain(Script(me => me.Send(to => to.Once(key).Probe("hot").Batched(add))))
+            : Client.Once(key).Probe("hot").Batched(add);
+    });
 
     [Fact]
     public void Traced_calls_with_cancellation_tokens_are_batched() => Run(async () =>

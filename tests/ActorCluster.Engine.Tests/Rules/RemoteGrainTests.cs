@@ -24,20 +24,14 @@ public sealed class RemoteGrainTests : RuleTest
 
     int Activations => _requests.Count(request => request.Host is not null);
 
-    [Theory]
-    [InlineData(8u, 1, 20)]
-    [InlineData(7u, 60, 60)]
-    public void Waiting_calls_share_commits_once_all_nodes_are_upgraded(uint level, int fewest, int most)
+    [Fact]
+    public void Waiting_calls_share_commits() => RunActive(async () =>
     {
-        Options = Options with { Capability = level };
-        RunActive(async () =>
-        {
-            await InParallel(60, _ => Probe("a").Add(1));
+        await InParallel(60, _ => Probe("a").Add(1));
 
-            Assert.InRange(Commits, fewest, most);
-            Assert.Equal(61, await Probe("a").Balance());
-        });
-    }
+        Assert.InRange(Commits, 1, 20);
+        Assert.Equal(61, await Probe("a").Balance());
+    });
 
     [Fact]
     public void The_duplicates_in_a_batch_take_no_effect() => RunActive(async () =>

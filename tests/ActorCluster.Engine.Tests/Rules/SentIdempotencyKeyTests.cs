@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Actors;
 
 namespace ActorCluster.Engine.Tests.Rules;
 
@@ -32,18 +31,6 @@ public sealed class SentIdempotencyKeyTests : RuleTest
         Assert.Equal("invoice-1", Assert.Single(Cluster.DeadLetters).IdempotencyKey);
         Assert.Equal(5, await Probe("shop").Balance());
     });
-
-    [Fact]
-    public void During_an_upgrade_a_send_with_a_key_is_rejected()
-    {
-        Options = Options with { Capability = 6 };
-        Run(async () =>
-        {
-            var error = await Assert.ThrowsAsync<GrainCallException>(() => Pay("ann", "invoice-1", 5));
-            Assert.Contains("only after all members are upgraded", error.Message, StringComparison.Ordinal);
-            Assert.Equal(0, await Probe("shop").Balance());
-        });
-    }
 
     async Task Pay(string sender, string key, int cents)
     {

@@ -468,29 +468,6 @@ public sealed class KeyedTopicTests : RuleTest
     });
 
     [Fact]
-    public void An_offset_cannot_move_until_all_nodes_are_upgraded()
-    {
-        Options = Options with { Capability = 7 };
-        Run(async () =>
-        {
-            await (await TopicSource.OpenAsync(Client, Topic, "broker", "first")).PublishAsync([(7, new KeyedEvent("a", new Posting("test", 1)))]);
-            await AssertRefusedAsync("capability level 8", () => new TopicOperations(Client).SeekAsync(Topic.Name, "broker", 30));
-        });
-    }
-
-    [Fact]
-    public void Nothing_is_stored_until_all_nodes_are_upgraded()
-    {
-        Options = Options with { Capability = 6 };
-        Run(async () =>
-        {
-            await AssertRefusedAsync("capability level 7", () => Client.PublishAsync(Topic, Postings("a", 1)));
-            for (var i = 0; i < 4; i++) await Client.PublishAsync("plain", new Posting("test", i, Large));
-            Assert.Equal(0, Cluster.State<TopicState>("topic", "plain").HistoryBytes);
-        });
-    }
-
-    [Fact]
     public void A_waiting_reader_of_a_plain_topic_survives_a_burst_whose_history_then_expires() => Run(async () =>
     {
         var reading = Client.ReadTopicAsync<Posting>("plain", from: 1).Take(50).Select(e => e.Position).ToListAsync();

@@ -77,9 +77,11 @@ sealed class CollectionRig
     public static ApplyContext NextEntry() => new((ulong)Interlocked.Increment(ref _numbers), 1, 0);
 
     /// <summary>Starts a new activation. Uncommitted turns are lost.</summary>
-    public void Activate()
+    /// <param name="hasCollections">Whether it can use collections. Otherwise it stores what a grain of release 0.2.0 has stored.</param>
+    public void Activate(bool hasCollections = true)
     {
-        Turns = new GrainTurns(_create(), "kind", Identity, new Epoch(1, 1, NextEntry().Index), Part.Open("kind", Identity));
+        var stored = hasCollections ? Part.Open("kind", Identity) : Part.Find("kind", Identity);
+        Turns = new GrainTurns(_create(), "kind", Identity, new Epoch(1, 1, NextEntry().Index), stored);
         Discard();
     }
 

@@ -3,9 +3,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
@@ -129,12 +127,8 @@ public sealed class CollectionStorageTests
     [Fact]
     public void A_backup_replaces_the_collections_of_a_grain_when_its_last_row_arrives()
     {
-        Assert.Equal(0u, ((IPartitionPart)_part).ImportLevel);
         var rig = Filled("a", 4000);
         var backup = _part.Capture().ToList();
-        Assert.Equal(Capabilities.Collections, ((IPartitionPart)_part).ImportLevel);
-        var piece = new PartitionSnapshot { Parts = { new PartState { Part = GrainStatePart.PartName, State = backup[1] } } };
-        Assert.Equal(Capabilities.Collections, Commands.LevelOf(piece));
         rig.Write(grain =>
         {
             grain.Texts[-1] = "after the backup";

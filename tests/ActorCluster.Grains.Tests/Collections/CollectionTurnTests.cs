@@ -1,4 +1,3 @@
-using ActorCluster.Membership;
 using Google.Protobuf.WellKnownTypes;
 using static ActorCluster.Grains.Tests.Collections.CollectionRig;
 
@@ -157,14 +156,6 @@ public sealed class CollectionTurnTests
         grain.Texts[1] = new string('v', 600_000);
         Assert.Throws<InvalidOperationException>(() => grain.Texts[2] = new string('v', 600_000));
     }), "Divide the work among several turns");
-
-    [Fact]
-    public void Changes_wait_for_the_capability_level()
-    {
-        _rig.Turns.Grain.Scope = _rig.Turns.Grain.Scope with { Level = () => Capabilities.Collections - 1 };
-        Failed(_rig.Try(grain => grain.Numbers.Add(1)), "level 6 is required");
-        _rig.Write(grain => Assert.Empty(grain.Numbers));
-    }
 
     [Fact]
     public void A_superseded_activation_does_not_read_the_rows_of_its_successor()

@@ -1,4 +1,3 @@
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using Google.Protobuf.WellKnownTypes;
 
@@ -22,10 +21,10 @@ public sealed class EventArchiveTests
     }
 
     [Fact]
-    public void A_history_that_fills_the_state_below_the_capability_level_moves_to_the_archive()
+    public void A_history_with_which_release_0_2_has_filled_the_state_moves_to_the_archive()
     {
         var rig = Rig(10_000);
-        SetLevel(rig, Capabilities.Collections - 1);
+        rig.Activate(hasCollections: false);
         Raise(rig, 100, 10_000);
         Assert.Contains($"{Limits.MaxValueBytes}", rig.Call(new Int32Value { Value = 10_000 }).Failure!.Message, StringComparison.Ordinal);
         rig.Activate();
@@ -39,15 +38,13 @@ public sealed class EventArchiveTests
     {
         var rig = Rig(150);
         Raise(rig, 300, 10);
-        SetLevel(rig, Capabilities.Collections - 1);
+        rig.Activate(hasCollections: false);
         Raise(rig, 400, 10);
         Assert.InRange(HistoryOf(rig), 150, 364);
         rig.Activate();
         Raise(rig, 300, 10);
         Assert.InRange(HistoryOf(rig), 150, 364);
     }
-
-    static void SetLevel(CollectionRig rig, uint level) => rig.Turns.Grain.Scope = rig.Turns.Grain.Scope with { Level = () => level };
 
     static void Raise(CollectionRig rig, int events, int bytes)
     {

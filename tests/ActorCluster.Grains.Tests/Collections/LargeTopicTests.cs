@@ -1,4 +1,3 @@
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
@@ -14,7 +13,7 @@ public sealed class LargeTopicTests
     readonly Dictionary<string, List<string>> _received = [];
     int _continuations;
 
-    /// <summary>Starts with a full topic, as capability level 5 stores it.</summary>
+    /// <summary>Starts with a full topic, as release 0.2.0 has stored it.</summary>
     public LargeTopicTests()
     {
         var subscribers = Enumerable.Range(0, TopicGrain.MaxSubscribers).Select(i => new TopicSubscriber { Grain = GrainOf(i) });
@@ -55,13 +54,6 @@ public sealed class LargeTopicTests
         if (Subscribers < TopicGrain.SubscriberLimit) return;
         Subscribe(7);
         CollectionRig.Failed(_rig.Call(new TopicSubscribe { Grain = GrainOf(-1) }), "limit of 100000 subscribers");
-    }
-
-    [Fact]
-    public void Below_the_capability_level_a_topic_keeps_its_earlier_limit()
-    {
-        _rig.Turns.Grain.Scope = _rig.Turns.Grain.Scope with { Level = () => Capabilities.Collections - 1 };
-        CollectionRig.Failed(_rig.Call(new TopicSubscribe { Grain = GrainOf(-1) }), "limit of 1000 subscribers");
     }
 
     static GrainRef GrainOf(int number) => new() { Kind = "reader", Identity = $"{number}" };

@@ -24,24 +24,22 @@ public sealed class RequestDispatcherTests
     public void A_request_is_rejected_for_the_first_condition_that_does_not_hold()
     {
         Assert.Equal(ErrorCode.NotAMember, Write());
-        Join(Capabilities.Tables);
+        Join();
         Assert.Equal(ErrorCode.NotLeader, Write());
         var group = AddReplica(maxBytes: 0);
         Assert.Equal(ErrorCode.NotLeader, Write());
         group.Role = RaftRole.Leader;
-        Assert.Equal(ErrorCode.InvalidArgument, Write());
-        Join(Capabilities.Leases);
         Assert.Equal(ErrorCode.Overloaded, Write());
         AddReplica().Role = RaftRole.Leader;
         Assert.Null(Write());
 
-        ErrorCode? Write() => _dispatcher.Admit(Target, level: Capabilities.Leases, needsMemory: true).Failure?.Code;
+        ErrorCode? Write() => _dispatcher.Admit(Target, needsMemory: true).Failure?.Code;
     }
 
     [Fact]
     public void A_follower_admits_a_read_even_when_its_partition_is_full()
     {
-        Join(Capabilities.Current);
+        Join();
         Assert.Equal(ErrorCode.NotLeader, _dispatcher.Admit(Target, anyReplica: true).Failure?.Code);
         AddReplica(maxBytes: 0);
 
@@ -55,7 +53,7 @@ public sealed class RequestDispatcherTests
     [Fact]
     public void A_wrong_target_is_reported_before_a_missing_replica()
     {
-        Join(Capabilities.Current);
+        Join();
         var keys = Enumerable.Range(0, 100).Select(i => $"key {i}");
 
         Assert.Equal(ErrorCode.InvalidArgument, _dispatcher.Admit(RequestTarget.Of(null)).Failure?.Code);
@@ -65,14 +63,6 @@ public sealed class RequestDispatcherTests
         Assert.Equal((ErrorCode.WrongPartition, Partition.Id, _state.Map!.Version), (moved.Code, moved.Partition, moved.MapVersion));
     }
 
-    [Fact]
-    public void A_node_without_a_map_does_not_claim_that_the_cluster_is_too_old()
-    {
-        Assert.Equal(ErrorCode.NotAMember, _dispatcher.CheckLevel(Capabilities.Tables, "tables")?.Code);
-        Join(Capabilities.Effects);
-        Assert.Equal(ErrorCode.InvalidArgument, _dispatcher.CheckLevel(Capabilities.Tables, "tables")?.Code);
-    }
-
     [Theory]
     [InlineData(0, 5)]
     [InlineData(2, 2)]
@@ -80,8 +70,8 @@ public sealed class RequestDispatcherTests
     public void A_caller_can_shorten_the_timeout_but_not_extend_it(int secondsLeft, int expectedSeconds) => Assert.Equal(
         _deadlines.After(TimeSpan.FromSeconds(expectedSeconds)), _dispatcher.Deadline(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(secondsLeft)));
 
-    void Join(uint level) =>
-        _state.Update(MembershipSnapshot.Empty(Self) with { Partitions = PartitionMapView.BuildFirst(2, 1, [Self]), Capability = level });
+    void Join() => _state.Update(
+        MembershipSnapshot.Empty(Self) with { Partitions = PartitionMapView.BuildFirst(2, 1, [Self]), Capability = Capabilities.Current });
 
     OnlyReplica AddReplica(long maxBytes = long.MaxValue)
     {

@@ -20,7 +20,8 @@ public sealed class SharedRoundTests
 
     public SharedRoundTests()
     {
-        UseLevel(Capabilities.Current);
+        var map = PartitionMapView.BuildFirst(1, 1, [Self]);
+        _cluster.Update(MembershipSnapshot.Empty(Self) with { Partitions = map, Capability = Capabilities.Current });
         _group = new SteppedLeader(_machine);
         _replica = new PartitionReplica(_cluster.Map!.Find("key"), _group, _machine, new KeyspaceOptions(), TimeProvider.System)
         {
@@ -29,18 +30,15 @@ public sealed class SharedRoundTests
         };
     }
 
-    [Theory]
-    [InlineData(Capabilities.SharedEntries, 2)]
-    [InlineData(Capabilities.SharedEntries - 1, 5)]
-    public async Task Writes_that_arrive_during_a_commit_share_the_next_entry_once_all_members_can_read_it(uint level, ulong entries)
+    [Fact]
+    public async Task Writes_that_arrive_during_a_commit_share_the_next_entry()
     {
-        UseLevel(level);
         var writes = Enumerable.Range(0, 5).Select(i => Put($"key {i}")).ToArray();
 
         await _group.RunAsync();
 
         Assert.Equal([1UL, 2, 3, 4, 5], (await Task.WhenAll(writes)).Select(write => write.Index));
-        Assert.Equal(entries, _machine.AppliedIndex);
+        Assert.Equal(2UL, _machine.AppliedIndex);
     }
 
     [Theory]
@@ -83,9 +81,6 @@ public sealed class SharedRoundTests
         Assert.Equal(2, _group.Pending);
         Assert.Equal(ErrorCode.NotLeader, (await old).Failure?.Code);
     }
-
-    void UseLevel(uint level) =>
-        _cluster.Update(MembershipSnapshot.Empty(Self) with { Partitions = PartitionMapView.BuildFirst(1, 1, [Self]), Capability = level });
 
     Task<(CommandReply? Reply, Failure? Failure, ulong Index)> Put(string key, int bytes = 1, CancellationToken ct = default)
     {

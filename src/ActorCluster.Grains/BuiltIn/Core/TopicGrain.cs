@@ -1,7 +1,6 @@
 using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains;
@@ -20,8 +19,7 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
     public const int SubscriberLimit = GrainLimits.TopicSubscribers;
 
     /// <summary>
-    /// The maximum number of subscribers that one response lists. It also replaces <see cref="SubscriberLimit"/> until the cluster has capability
-    /// level 6.
+    /// The maximum number of subscribers that one response lists, and that the state holds before they move to a durable dictionary.
     /// </summary>
     public const int MaxSubscribers = GrainLimits.ListedSubscribers;
 
@@ -251,10 +249,10 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
         Send(KindName, Identity, new TopicDeliver());
     }
 
-    /// <summary>Moves the events that exceed the limits of the state to the history, or drops them until the cluster is upgraded.</summary>
+    /// <summary>Moves the events that exceed the limits of the state to the history. A host without collections drops them.</summary>
     void Forget()
     {
-        var keepsHistory = CanChangeCollections && Scope.Level() >= Capabilities.KeyedTopics;
+        var keepsHistory = CanChangeCollections;
         var bytes = State.Events.Sum(e => e.Message.Length);
         var movedBytes = 0;
         while (State.Events.Count > 1 && (State.Events.Count > MaxEvents || bytes > MaxEventBytes))

@@ -1,7 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
@@ -70,8 +69,6 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
     async Task<IMessage> RegisterAndAppendAsync(TopicAppend append, CancellationToken ct)
     {
         if (State.Settings is not null) return Append(append);
-        if (Scope.Level() < Capabilities.KeyedTopics)
-            throw new RetryLaterException($"keyed topics require all members to have capability level {Capabilities.KeyedTopics}", []);
         Validate(append);
         var declared = Nodes.SubscribersOf(HandlerKey).Select(subscriber => subscriber.Shards).ToList();
         if (declared.Count > 0 && !declared.Contains(append.Settings.Shards))
@@ -160,8 +157,6 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
     void Seek(TopicSourceSeek seek)
     {
         if (Turn.Required.Caller?.Kind == TopicGrain.KindName) throw new GrainRefusedException("an event cannot move an offset");
-        if (Scope.Level() < Capabilities.SourceSeeks)
-            throw new GrainRefusedException($"moving an offset requires all members to have capability level {Capabilities.SourceSeeks}");
         _sources.Seek(seek);
     }
 

@@ -13,7 +13,7 @@ static class DeliveryFailures
     /// <summary>Returns the failure that the sender must see instead, or null.</summary>
     public static Failure? Restrict(Invocation call, Failure failure)
     {
-        if (!call.Request.Origin.IsDelivery() || !call.IsPrepared || call.Turn.Nested is not { HasSlots: true } nested) return null;
+        if (!call.Request.Origin.IsDelivery() || !call.IsPrepared || call.Turn.Nested is not { } nested) return null;
 
         // These failures concern the attempt. The next one continues the same run, if there is one.
         if (Failures.IsTransient(failure.Code) || failure.Code is ErrorCode.Conflict or ErrorCode.SessionExpired) return null;

@@ -1,7 +1,6 @@
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -59,9 +58,6 @@ interface IGrainLog
 /// <summary>The part of a log that recognizes the duplicates among several calls.</summary>
 interface IBatchLog
 {
-    /// <summary>Gets the capability level that batches need.</summary>
-    uint Level { get; }
-
     /// <summary>Performs a linearizable read of the grain's version, and of whether the partition would accept each call as new.</summary>
     ValueTask<(BatchRead? Value, Failure? Failure)> ReadAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline);
 }
@@ -87,8 +83,6 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation, ulon
     public string Identity => activation.Identity;
 
     public IBatchLog Batches => this;
-
-    public uint Level => Capabilities.GroupCommit;
 
     public bool IsSuperseded => !replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
 

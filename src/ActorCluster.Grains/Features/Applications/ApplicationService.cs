@@ -91,8 +91,7 @@ sealed partial class ApplicationService(
     async ValueTask<ApplicationReply> ExecuteAsync(LinkPeer from, ApplicationRequest request)
     {
         if (!from.IsApplication) return Reject(ErrorCode.InvalidArgument, "only an application node can send this request");
-        if ((node.State.Unready() ?? node.State.TooNew(Capabilities.ApplicationNodes, "application nodes")) is { } unready)
-            return new ApplicationReply { Failure = unready };
+        if (node.State.Unready() is { } unready) return new ApplicationReply { Failure = unready };
         return request switch
         {
             { Relay: { } relayed } => Relay(from.Application, relayed),

@@ -60,9 +60,9 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
         var lane = request.Heartbeat is null ? LinkLane.Bulk : LinkLane.Urgent;
         var message = new LinkMessage { ApplicationRequest = request };
         var (outcome, response, why) = await links.AskAsync(address, message, timeout, CancellationToken.None, lane).ConfigureAwait(false);
-        // A node serves these requests only once it has started, and an earlier release does not know them.
+        // A node serves these requests only once it has started.
         if (response?.Failure is { Code: ErrorCode.NotAMember })
-            return new ApplicationReply { Failure = Failures.NotExecuted(ErrorCode.NotAMember, "it is still starting, or runs an earlier release") };
+            return new ApplicationReply { Failure = Failures.NotExecuted(ErrorCode.NotAMember, "it is still starting") };
         if (response is not null) return response.ApplicationReply ?? new ApplicationReply { Failure = response.Failure };
         return outcome == LinkOutcome.NotSent
             ? new ApplicationReply { Failure = Failures.NotExecuted(ErrorCode.NotAMember, why) }

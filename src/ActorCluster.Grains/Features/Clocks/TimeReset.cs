@@ -1,6 +1,5 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
@@ -21,7 +20,7 @@ static class TimeReset
     /// <exception cref="MembershipException">The cluster's time is unknown, or a partition did not commit.</exception>
     public static async Task<PartitionTimeReset> RunAsync(KeyspaceState state, ClusterClock clock, CancellationToken ct)
     {
-        ThrowIfFailed(state.TooNew(Capabilities.TimeReset, "a reset of the time"));
+        ThrowIfFailed(state.Unready());
         if (await clock.NowMsAsync(ct) is null)
             ThrowIfFailed(Failures.NotExecuted(ErrorCode.NoQuorum, "no majority of the clocks agrees; correct the clocks first"));
         var result = new PartitionTimeReset();

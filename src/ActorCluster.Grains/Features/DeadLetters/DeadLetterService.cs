@@ -3,7 +3,6 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -97,8 +96,6 @@ sealed class DeadLetterService(KeyspaceState state, GrainKinds kinds, GrainOptio
     async ValueTask<DeadLetterReply> RemoveAsync(
         PartitionReplica replica, DeadLetterRequest request, DeadLetterId id, uint? receiverRoot, CancellationToken deadline)
     {
-        // Older replicas cannot apply the command. A letter that exists proves that the level was reached, even if this node has not heard of it.
-        if (receiverRoot is null && state.Members.Capability < Capabilities.DeadLetters) return new DeadLetterReply();
         var command = new DeadLetterCommand { Id = id.ToString() };
         if (request.HasDiscard) command.Discard = true;
         else if (receiverRoot is { } root) command.RetryTo = root;

@@ -45,7 +45,7 @@ sealed class BackgroundPacers(NodeContext node, KindHosts hosts)
         var host = candidates[(int)(round % candidates.Count)];
         var reply = await hosts.AskAsync(host, new DeploymentRequest { AskCredit = true }, CreditTimeout, default).ConfigureAwait(false);
 
-        // A node of an earlier release rejects the request, and so reports no lag.
+        // A host that does not respond in time lags. Any other failure reports no lag.
         return reply.Failure is { Code: ErrorCode.DeadlineExceeded }
             ? new HostCredit(CreditTimeout, IsMemoryShort: false)
             : new HostCredit(TimeSpan.FromMilliseconds(reply.LagMs), reply.IsMemoryShort);

@@ -43,8 +43,6 @@ static class DeliveryConditions
         if (summary.Delayed.Where(d => d.Reason == DelayReason.SlowReceiver).MaxBy(d => d.Messages) is { } slow)
             return Text($"{Printable.Of(slow.Kind)}/{Printable.Of(slow.Identity)} is slower than its senders: {slow.Messages} messages ")
                 + "fill the backlog";
-        if (Describe(summary, DelayReason.AwaitsUpgrade, time) is { } failing)
-            return $"handlers keep failing, and dead letters are available only after all nodes are upgraded: {failing}";
         return Describe(summary, DelayReason.Unavailable, time) is { } unavailable
             ? $"the receivers of messages or reminders, or something that they call, are unreachable or overloaded: {unavailable}"
             : null;

@@ -139,13 +139,9 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
     /// <summary>Gives the pure parts the current capability level, capacities, wall clock and version floor.</summary>
     void Refresh(LedPartition led)
     {
-        var isSupported = services.State.Members.Capability >= Capabilities.DeadLetters;
-        var capacity = new DeadLetterCapacity(isSupported, services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes)
+        var capacity = new DeadLetterCapacity(services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes)
         {
-            CountsRuns = services.State.Members.Capability >= Capabilities.NestedCalls,
-            KeepsFirstAttempt = services.State.Members.Capability >= Capabilities.ComparedCalls,
             ContinuesRuns = services.State.Members.Capability >= Capabilities.ContinuedRuns,
-            KeepsContext = services.State.Members.Capability >= Capabilities.LetterContexts,
         };
         (led.Outbox.DeadLetters, led.Reminders.DeadLetters, led.Outbox.WallOffsetMs) = (capacity, capacity, (long)WallMs - NowMs);
         led.Outbox.Floor = led.Replica.VersionFloor;

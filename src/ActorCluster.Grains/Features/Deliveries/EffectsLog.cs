@@ -44,7 +44,6 @@ sealed partial class EffectsLog
     {
         DelayReason.AwaitsDeployment => "it waits for a deployment",
         DelayReason.QueueFull => "its handler keeps failing and the dead-letter queue is full",
-        DelayReason.AwaitsUpgrade => "its handler keeps failing and not all nodes support dead letters",
         DelayReason.Unavailable => "its receiver is unreachable or overloaded",
         DelayReason.TimeZoneMissing => "this node lacks its time zone",
         _ => "its handler fails",

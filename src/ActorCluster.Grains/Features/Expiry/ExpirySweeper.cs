@@ -3,7 +3,6 @@ using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -43,9 +42,9 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     /// Returns the time to live on which all builds with a kind agree, which is the longest one. It is 0 if a build has none or is not known yet. So
     /// a canary never deletes more, and the first node with a longer setting protects the grains of all partitions.
     /// </summary>
-    public static ulong TimeToLiveMs(NodeContext node, KindHosts hosts, string kind)
+    public static ulong TimeToLiveMs(KindHosts hosts, string kind)
     {
-        if (node.State.Members.Capability < Capabilities.Repair || hosts.Catalog is not { Members.Count: > 0, Pending.Count: 0 }) return 0;
+        if (hosts.Catalog is not { Members.Count: > 0, Pending.Count: 0 }) return 0;
         var settings = SettingsOf(hosts, kind).DefaultIfEmpty().ToList();
         return settings.Contains(0) ? 0 : settings.Max();
     }
@@ -86,7 +85,7 @@ sealed partial class ExpirySweeper : IAsyncDisposable
         var swept = new Dictionary<(uint, string), long>();
         foreach (var kind in _hosts.Names)
         {
-            if (TimeToLiveMs(_node, _hosts, kind) is not (> 0 and var timeToLive)) continue;
+            if (TimeToLiveMs(_hosts, kind) is not (> 0 and var timeToLive)) continue;
             foreach (var replica in _node.State.Led.Select(led => _node.State.Replica(led.Partition.Group)).OfType<PartitionReplica>())
             {
                 var (key, now) = ((replica.Partition.Id, kind), _node.NowMs);
@@ -102,7 +101,7 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     async Task<Failure?> SweepAsync(PartitionReplica replica, string kind)
     {
         // Each step reads the setting again, so that a deployment also stops a sweep that is in progress.
-        for (byte[]? from = null; !_stop.IsCancellationRequested && TimeToLiveMs(_node, _hosts, kind) is > 0 and var timeToLive;)
+        for (byte[]? from = null; !_stop.IsCancellationRequested && TimeToLiveMs(_hosts, kind) is > 0 and var timeToLive;)
         {
             var timeout = _node.Deadlines.After(_node.Options.RequestTimeout);
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, timeout);

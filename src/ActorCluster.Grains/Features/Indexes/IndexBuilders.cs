@@ -1,7 +1,6 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Grains.Features.Indexes;
@@ -24,7 +23,6 @@ sealed class IndexBuilders : IDisposable
         _indexes = indexes;
         indexes.Serve(node.Links.Handlers);
         hosts.Changed += Update;
-        node.State.CapabilityChanged += Update;
     }
 
     /// <summary>Gets the node warning about indexes that cannot be completed.</summary>
@@ -63,7 +61,6 @@ sealed class IndexBuilders : IDisposable
     public void Dispose()
     {
         _hosts.Changed -= Update;
-        _node.State.CapabilityChanged -= Update;
         lock (_builders)
         {
             _isDisposed = true;
@@ -72,7 +69,7 @@ sealed class IndexBuilders : IDisposable
         }
     }
 
-    /// <summary>Follows a change of the members' declarations or of the capability level.</summary>
+    /// <summary>Follows a change of the members' declarations.</summary>
     void Update()
     {
         // A leadership that ends after this list was read must wait for the lock, so its builder is stopped last.
@@ -82,6 +79,5 @@ sealed class IndexBuilders : IDisposable
         }
     }
 
-    bool NeedsBuilder(PartitionReplica replica) => replica.Part<GrainStatePart>().Indexes.All.Any()
-        || (_indexes.Catalog.All.Count > 0 && _node.State.Members.Capability >= Capabilities.GrainIndexes);
+    bool NeedsBuilder(PartitionReplica replica) => replica.Part<GrainStatePart>().Indexes.All.Any() || _indexes.Catalog.All.Count > 0;
 }

@@ -5,7 +5,6 @@ using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -52,7 +51,6 @@ sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)
     public async ValueTask<(IndexReader? Reader, Failure? Failure)> OpenAsync(
         IRowReader rows, HashRange range, GrainIndexDefinition index, CancellationToken ct)
     {
-        if (node.State.TooNew(Capabilities.GrainIndexes, "indexes of grains") is { } tooNew) return (null, tooNew);
         var stored = IndexRows.ReadIndex(rows, index);
         if (IndexStep.ToComplete(rows, range, stored) is not { } steps)
         {

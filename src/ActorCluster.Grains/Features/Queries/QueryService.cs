@@ -5,7 +5,6 @@ using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -97,8 +96,6 @@ sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, D
             return Fail(QueryRules.Invalid(e.Message));
         }
 
-        if (changes is not null && _dispatcher.CheckLevel(Capabilities.GrainChanges, "filters on changes") is { } unsupported)
-            return Fail(unsupported);
         Failure? first = null;
         foreach (var plan in plans.Where(plan => !request.Slice.HasIndex || plan.Id == request.Slice.Index))
         {

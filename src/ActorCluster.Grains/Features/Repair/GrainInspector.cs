@@ -44,7 +44,7 @@ sealed class GrainInspector(
 
         details.Partition = replica.Partition.Id;
         if (directory.Find(kind, identity) is { } activation) details.ActiveOn = activation.PlacedOn ?? node.Name;
-        if (grain.IdleSinceMs > 0 && ExpirySweeper.TimeToLiveMs(node, hosts, kind) is > 0 and var ttl) details.ExpiresMs = grain.IdleSinceMs + ttl;
+        if (grain.IdleSinceMs > 0 && ExpirySweeper.TimeToLiveMs(hosts, kind) is > 0 and var ttl) details.ExpiresMs = grain.IdleSinceMs + ttl;
         if (grain.Version > 0)
         {
             var (converted, unreadable) = await conversions.ConvertAsync(kind, grain, null, deadline, request.Inspect);

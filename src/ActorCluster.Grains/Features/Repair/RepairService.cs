@@ -5,7 +5,6 @@ using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
@@ -65,8 +64,7 @@ sealed class RepairService
     async ValueTask<RepairReply> ExecuteAsync(LinkPeer from, RepairRequest request)
     {
         if (Check(request) is { } invalid) return Fail(invalid);
-        var level = request.HasMigrate ? Capabilities.StoredMigrations : Capabilities.Repair;
-        var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity), level: level);
+        var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
         if (admission.IsRejected) return Fail(admission.Failure);
         var deadline = _dispatcher.Deadline(_node.Options.RequestTimeout);
         if (RepairRules.IsRead(request)) return await _inspector.ReadAsync(admission.Replica, request, deadline);
@@ -124,7 +122,7 @@ sealed class RepairService
         var grows = request.HasFireReminder || request.HasMigrate || request.Replace?.Json.Length > stored.State.Length;
         if (grows && replica.Full() is { } full) return new CommandReply { Failure = full };
         var command = CommandOf(request, replica);
-        command.ChangedBy = _node.Stamp(ChangeNames.Repair);
+        command.ChangedBy = ByteString.CopyFromUtf8(ChangeNames.Repair);
         if (request.Replace is not null || request.HasMigrate)
         {
             var (state, invalid) = request.HasMigrate

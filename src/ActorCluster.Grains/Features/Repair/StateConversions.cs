@@ -65,10 +65,10 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
         var (reply, failure) = await hosts.AskAsync(kind, request, node.Options.RequestTimeout, node.Options.RequestTimeout, ct, version);
         if (failure is not null) return (null, Failures.NotExecuted(failure.Code, failure.Message));
 
-        // An application node of an earlier release ignores the flag, and returns JSON without a version.
+        // During a deployment, the node may have migrated the state to another version.
         return reply!.ConvertedState.StateVersion == version
             ? (reply.ConvertedState, null)
-            : (null, Failures.NotExecuted(ErrorCode.Conflict, $"a node of kind '{kind}' runs another release or version; finish the deployment"));
+            : (null, Failures.NotExecuted(ErrorCode.Conflict, $"a node of kind '{kind}' runs another version; finish the deployment"));
     }
 
     static ConvertState RequestOf(string kind, StoredGrain stored) =>

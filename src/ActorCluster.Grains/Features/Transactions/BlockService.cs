@@ -48,6 +48,7 @@ sealed class BlockService(NodeTransactions node)
     {
         { Session: null or { IdempotencyKey.Length: > 0 } } => TransactionFailures.Invalid("session is missing, or has an idempotency key"),
         { StepCase: BlockRequest.StepOneofCase.None } or { Call: { Call: null } } => TransactionFailures.Invalid("step is missing or empty"),
+        { Transaction: 0 } => OldClients.Rejection("the ID of its transaction"),
         _ => RequestValidation.CheckCaller(request.Session) ?? RequestValidation.CheckCall(request.Session)
             ?? CallLimits.CheckKey("anchor", request.Anchor),
     };
@@ -84,8 +85,7 @@ sealed class BlockService(NodeTransactions node)
         var longestMs = (uint)CallTimeouts.Longest.TotalMilliseconds;
         var remainingMs = Math.Clamp(request.RemainingMs, 1, longestMs);
         var context = node.NewAttempt(TimeSpan.FromMilliseconds(Math.Min(request.ElapsedMs, longestMs)), request.IsRetry);
-        // A client of release 0.3.0 sends no ID that lasts across attempts.
-        var origin = $"{request.Session.Principal:x}/{(request.Transaction == 0 ? request.Block : request.Transaction):x16}";
+        var origin = $"{request.Session.Principal:x}/{request.Transaction:x16}";
         var block = _blocks[key] = new Block(key, new TransactionScope(node, context, node.Context.NowMs + remainingMs) { Origin = origin });
         block.Expiry = node.Context.Deadlines.After(TimeSpan.FromMilliseconds(remainingMs)).UnsafeRegister(_ => Remove(block), null);
         return block;

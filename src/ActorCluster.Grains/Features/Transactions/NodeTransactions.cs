@@ -6,7 +6,6 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
@@ -86,9 +85,7 @@ sealed class NodeTransactions : ITransactionHost
     public void Abort(ulong attempt) => Attempts.Abort(attempt);
 
     /// <summary>Admits a request for the leader of a key's partition.</summary>
-    public AdmissionResult Admit(string key) => Dispatcher.CheckLevel(Capabilities.GrainTransactions, "grain transactions") is { } unsupported
-        ? new AdmissionResult(unsupported)
-        : Dispatcher.Admit(RequestTarget.OfKey(key));
+    public AdmissionResult Admit(string key) => Dispatcher.Admit(RequestTarget.OfKey(key));
 
     public long ExpiryOf(GrainCall call) => Context.NowMs + (long)Context.CallTimeouts.Of(call).TotalMilliseconds;
 

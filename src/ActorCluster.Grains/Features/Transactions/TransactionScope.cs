@@ -1,6 +1,5 @@
 using ActorCluster.Calls;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -145,9 +144,7 @@ sealed class TransactionScope : ITransactionScope
     /// <summary>Keeps a one-way call until the commit, because an attempt that runs again or aborts must not have made it.</summary>
     GrainReply Postpone(CallGrain oneWay)
     {
-        // An older node between here and the transaction's coordinator would drop the call.
-        if (_node.Context.Capability >= Capabilities.ComparedCalls) _ledger.AddOneWay(oneWay.ToByteString());
-        else Fail(TransactionFailures.Invalid($"{oneWay.Call.MessageType} is one-way, which a transaction supports from capability level 9 on"));
+        _ledger.AddOneWay(oneWay.ToByteString());
         return new GrainReply { Failure = _ledger.FirstFailure };
     }
 

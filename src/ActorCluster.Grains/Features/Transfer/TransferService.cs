@@ -8,7 +8,6 @@ using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -57,7 +56,6 @@ sealed class TransferService(
         var (kind, batch) = (request.Kind, request.Check ?? request.Write);
         var admission = _dispatcher.Admit(
             request.Page is { } page ? RequestTarget.OfId(page.Partition) : RequestTarget.OfKey(request.Part?.Identity ?? batch.Grains[0].Identity),
-            level: batch?.Grains.Any(grain => grain.HasIfVersion) == true ? Capabilities.GrainChanges : Capabilities.GrainTransfer,
             needsMemory: request.Write?.Grains.Any(grain => grain.Step != ImportStep.Discard) == true);
         if (admission.IsRejected) return Fail(admission.Failure);
         var (replica, deadline) = (admission.Replica, _dispatcher.Deadline(node.Options.RequestTimeout));
@@ -141,10 +139,9 @@ sealed class TransferService(
 
     async Task<TransferReply> WriteAsync(PartitionReplica replica, TransferRequest request, ImportBatch batch, CancellationToken deadline)
     {
-        var writer = node.Stamp(batch.Grains[0].Rewind is null ? ChangeNames.Import : ChangeNames.Rewind);
+        var writer = ByteString.CopyFromUtf8(batch.Grains[0].Rewind is null ? ChangeNames.Import : ChangeNames.Rewind);
         // The ticks of an imported reminder are new calls, although they may have run before.
-        var serial = node.Capability >= Capabilities.NestedCalls ? replica.NowMs : 0;
-        foreach (var reminder in batch.Grains.SelectMany(grain => grain.Reminders)) reminder.Serial = serial;
+        foreach (var reminder in batch.Grains.SelectMany(grain => grain.Reminders)) reminder.Serial = replica.NowMs;
         var command = new GrainCommand { Kind = request.Kind, Imported = batch.ToByteString(), ChangedBy = writer }.ToByteString();
         var hash = StableHash.Of(request.Kind) ^ StableHash.Of(request.Write.ToByteArray());
         var entry = Commands.Of(GrainStatePart.PartName, command, request.Session, hash, replica.NowMs, StableHash.Of(batch.Grains[0].Identity));

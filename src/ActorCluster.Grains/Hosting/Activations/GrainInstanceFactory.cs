@@ -5,7 +5,6 @@ using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using Failure = ActorCluster.Protocol.Failure;
 using Proto;
@@ -15,12 +14,7 @@ namespace ActorCluster.Grains.Hosting;
 /// <summary>Creates the grain instance of an activation and provides the services that its code may use.</summary>
 sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution, GrainKinds kinds, GrainClient client, ShardEnvironment topics)
 {
-    readonly EffectsScope _effects = new(
-        identity => node.State.Map!.Find(identity).Root,
-        () => node.Capability >= Capabilities.Effects
-            ? null
-            : $"handlers can send messages and set reminders only after all members are upgraded: "
-                + $"the cluster has capability level {node.Capability}, but level {Capabilities.Effects} is required")
+    readonly EffectsScope _effects = new(identity => PartitionOf(node, identity))
     {
         Level = () => node.Capability,
         ClusterId = () => node.State.Members.ClusterId,
@@ -82,19 +76,14 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
     /// <summary>Disposes the services of a grain that never gets an activation.</summary>
     public static void Discard(ReplicatedGrain? grain) => _ = grain?.Lease?.DisposeAsync().AsTask();
 
+    /// <summary>Only a stateless worker can run on a node without a partition map.</summary>
+    static uint PartitionOf(NodeContext node, string identity) =>
+        node.State.Map?.Find(identity).Root ?? throw new InvalidOperationException("a message cannot be sent before this node has joined a cluster");
+
     (GrainTurns? Turns, Failure? Failure) Make(Activation activation, StoredGrain stored, uint root)
     {
         var (kind, identity) = (activation.Kind, activation.Identity);
         var options = kinds.OptionsOf(kind);
-        var level = node.State.Members.Capability;
-        if (options.StateVersion > 0 && level < Capabilities.Effects)
-        {
-            return (null, Failures.NotExecuted(
-                ErrorCode.ActivationFailed,
-                $"kind '{kind}' has a state version, which requires all members to be upgraded: the cluster has capability level {level}, "
-                    + $"but level {Capabilities.Effects} is required"));
-        }
-
         ReplicatedGrain? grain = null;
         try
         {

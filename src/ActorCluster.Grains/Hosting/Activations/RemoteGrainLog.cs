@@ -1,7 +1,6 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -21,8 +20,6 @@ sealed class RemoteGrainLog(ExecutionServices execution, Attachment leader, stri
     volatile Failure? _unreadRows;
 
     public IBatchLog Batches => this;
-
-    public uint Level => Capabilities.RemoteBatches;
 
     /// <summary>Returns the grain's collections, which are read from the leader.</summary>
     /// <param name="activation">The activation.</param>

@@ -44,10 +44,10 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
     }
 
     /// <summary>Returns whether the grains of a kind outlast their leaders.</summary>
-    public bool KeepsSurvivors(string kind) => node.Options.KeepsSurvivors && node.Capability >= Capabilities.Survivors && IsInMemory(kind);
+    public bool KeepsSurvivors(string kind) => node.Options.KeepsSurvivors && IsInMemory(kind);
 
-    /// <summary>Gets whether plain virtual actors outlast their leaders. An earlier release would start a second one without a fence.</summary>
-    public bool KeepsPlainSurvivors => node.Options.KeepsSurvivors && node.Capability >= Capabilities.PlainSurvivors;
+    /// <summary>Gets whether plain virtual actors outlast their leaders.</summary>
+    public bool KeepsPlainSurvivors => node.Options.KeepsSurvivors;
 
     /// <summary>Returns whether a kind has plain virtual actors that the runtime never stops, as in Proto.Cluster.</summary>
     public bool RunsUntilStopped(string kind) => kinds.PlainKinds.GetValueOrDefault(kind)?.Idle == TimeSpan.MaxValue;

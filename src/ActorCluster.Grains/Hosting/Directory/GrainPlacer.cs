@@ -37,7 +37,7 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
         var catalog = hosts.Catalog;
         var fits = catalog.IsMixed || !hosts.HasCode(activation.Kind) ? RequirementOf(activation, stored.StateVersion, catalog) : null;
         var isLeaderSuitable = fits?.Invoke(catalog.Own.Build) != false;
-        if (isLeaderSuitable && StrategyOf(activation.Kind) is null) return null;
+        if (isLeaderSuitable && kinds.OptionsOf(activation.Kind).Placement is null) return null;
         var candidates = isLeaderSuitable ? UpNodes(activation.Kind, fits, catalog) : catalog.HostsOf(fits!);
         return new(candidates, isLeaderSuitable, caller, formerKind) { Reserve = AvoidedNodes(activation.Kind, fits, catalog, candidates) };
     }
@@ -128,8 +128,6 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
         return hosts.Unavailable(kind, activation.Identity, hasOtherVersion ? $"the required version of kind '{kind}'" : $"kind '{kind}'");
     }
 
-    IGrainPlacement? StrategyOf(string kind) => node.Capability >= Capabilities.Tables ? kinds.OptionsOf(kind).Placement : null;
-
     /// <summary>Returns which builds may run an activation, or null if the builds make no difference.</summary>
     Func<Build, bool>? RequirementOf(Activation activation, uint stateVersion, BuildCatalog catalog)
     {
@@ -165,7 +163,7 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
 
     (Member? Chosen, Failure? Failure) RunStrategy(Activation activation, Member leader, string caller, List<Member> candidates)
     {
-        if (StrategyOf(activation.Kind) is not { } strategy) return (leader, null);
+        if (kinds.OptionsOf(activation.Kind).Placement is not { } strategy) return (leader, null);
         try
         {
             candidates.Sort((one, other) => one.Uid.CompareTo(other.Uid));

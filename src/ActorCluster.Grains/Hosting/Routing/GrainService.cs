@@ -5,7 +5,6 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -143,8 +142,10 @@ sealed class GrainService(
             call.LateCalls = Google.Protobuf.ByteString.Empty;
         }
 
-        // This check precedes admission, because stateless workers belong to no partition.
-        return call.Session is { IdempotencyKey.Length: > 0 } ? _dispatcher.CheckLevel(Capabilities.Tables, "idempotency keys of grain calls") : null;
+        // Without a round, the node could not distinguish the client's own attempts from a new call with the same key.
+        return from is { IsNode: false } && call is { Session.IdempotencyKey.Length: > 0, Round: 0 }
+            ? OldClients.Rejection("the number that identifies the attempts of a call with an idempotency key")
+            : null;
     }
 
     /// <summary>Returns the reply to a message of a transaction that no activation can take, or null.</summary>

@@ -52,8 +52,7 @@ sealed record DeliveryLimits
         Math.Clamp(pauseMs * 2, Math.Max(MinPauseMs, (long)retrying * RetrySpacingMs), Math.Max(MaxPauseMs, (long)retrying * RetrySpacingMs));
 
     /// <summary>
-    /// Returns whether the receiver's code, or the code of a grain that it calls, lacks something that a later deployment may bring. Nodes of the
-    /// previous release do not set <see cref="Failure.AwaitsDeployment"/>.
+    /// Returns whether the receiver's code, or the code of a grain that it calls, lacks something that a later deployment may bring.
     /// </summary>
     public static bool AwaitsDeployment(Failure failure) =>
         failure.AwaitsDeployment || failure.Code == ErrorCode.UnknownKind || failure.Cause == ErrorCode.UnknownKind;

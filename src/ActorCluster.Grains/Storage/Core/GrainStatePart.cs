@@ -4,7 +4,6 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
@@ -52,9 +51,6 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     public int Count => _store.Rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To).Count();
 
     IRowStore IPartitionPart.Rows => _store.Rows;
-
-    uint IPartitionPart.ImportLevel => _store.Locks.HasAny ? Capabilities.GrainTransactions
-        : _store.Collections.HasRows ? Capabilities.Collections : _store.Letters.Totals.Count > 0 ? Capabilities.DeadLetters : 0;
 
     bool IPartitionPart.HasGarbage => _store.Collections.HasGarbage;
 

@@ -29,7 +29,7 @@ readonly record struct RecentChanges(ReadOnlyMemory<byte> Bytes)
 
     /// <summary>Returns the list of a grain after a change.</summary>
     /// <param name="grain">The grain before the change.</param>
-    /// <param name="writer">The writer, which is empty if its node has not seen capability level 7. That never starts a list.</param>
+    /// <param name="writer">The writer, which is empty in the logs of release 0.3.0 and earlier. That never starts a list.</param>
     /// <param name="context">The entry that makes the change.</param>
     public static RecentChanges After(in StoredGrain grain, ByteString writer, in ApplyContext context)
     {

@@ -1,7 +1,6 @@
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
@@ -21,9 +20,7 @@ public abstract partial class ReplicatedGrain
 
     internal bool CanReadCollections => RunningWork?.Basis.Collections.IsAvailable == true;
 
-    internal bool CanChangeCollections => CanReadCollections
-        && RunningWork is { IsReadOnly: false, HasEnded: false, DeletesState: false }
-        && Scope.Level() >= Capabilities.Collections;
+    internal bool CanChangeCollections => CanReadCollections && RunningWork is { IsReadOnly: false, HasEnded: false, DeletesState: false };
 
     /// <summary>Returns the grain's durable dictionary with a name. It is empty until a turn adds an entry. A field may keep it.</summary>
     /// <param name="name">The collection's name within the grain, which has 1 to 128 characters and does not begin with <c>$</c>.</param>

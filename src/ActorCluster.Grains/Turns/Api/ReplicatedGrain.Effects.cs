@@ -192,13 +192,13 @@ public abstract partial class ReplicatedGrain
 
     /// <summary>
     /// Lets the current turn commit although its partition or node is full, as long as the stored state is less than a sixteenth above its limit. All
-    /// grains share that reserve, so use it only for a small turn that ends work, such as a cancellation. Below capability level 8, it has no effect.
+    /// grains share that reserve, so use it only for a small turn that ends work, such as a cancellation.
     /// </summary>
     /// <exception cref="InvalidOperationException">The method is called outside a handler of this grain.</exception>
     protected void UseStorageReserve()
     {
         using var turn = LockWork();
-        turn.WorkForEffects.UsesReserve = Scope.Level() >= Membership.Capabilities.StorageReserve;
+        turn.WorkForEffects.UsesReserve = true;
     }
 
     /// <summary>

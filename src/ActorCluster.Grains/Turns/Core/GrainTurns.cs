@@ -167,7 +167,7 @@ public sealed class GrainTurns
     {
         var failure = Failures.Unknown(
             ErrorCode.GrainFailed, $"{_grain.Kind}/{_grain.Identity} ran {turn.Request.MessageType} again, with a different result: {difference}");
-        failure.WouldRepeat = turn.Nested?.HasSlots == true;
+        failure.WouldRepeat = turn.Nested is not null;
 
         // A caller that recognizes the earlier call runs this handler once more, which would repeat its changes to an in-memory grain.
         if (_grain.Form != GrainForm.InMemory) failure.EarlierCall = earlierCall;

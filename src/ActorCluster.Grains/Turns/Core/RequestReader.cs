@@ -32,7 +32,7 @@ static class RequestReader
             handler = handler.Select?.Invoke(argument) ?? handler;
             if (handler.Traits.IsAtMostOnce)
             {
-                if (AtMostOnceHandler.Check(handler, mode, grain.Scope.Level()) is { } impossible) return (null, impossible);
+                if (AtMostOnceHandler.Check(handler, mode) is { } impossible) return (null, impossible);
                 handler = AtMostOnceHandler.Wrap(handler);
             }
 

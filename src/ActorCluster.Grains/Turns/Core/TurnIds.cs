@@ -36,13 +36,11 @@ static class TurnIds
             KeepMs = Math.Max(Math.Max(patienceMs, isRetriedLater ? GrainLimits.FirstRepliesMs : 0), call.Nested?.KeepMs ?? 0),
             Follows = call.Nested?.Follows ?? ByteString.Empty,
 
-            // An idempotency key marks a call as repeated without evidence, and a 0.4.0 client sets no other mark.
+            // An idempotency key alone is no evidence of an earlier run.
             IsRetry = call is { MayRunAgain: true },
+            IsOfDelivery = isDelivery || call.Nested is { IsOfDelivery: true },
         };
-        var level = turn.Grain.Scope.Level();
-        if (level < Capabilities.ComparedCalls) return origin;
-        origin.IsOfDelivery = isDelivery || call.Nested is { IsOfDelivery: true };
-        if (level >= Capabilities.ContinuedRuns) origin.RetryWindowMs = RetryWindowOf(call, turn.Now, isDelivery ? 0 : patienceMs);
+        if (turn.Grain.Scope.Level() >= Capabilities.ContinuedRuns) origin.RetryWindowMs = RetryWindowOf(call, turn.Now, isDelivery ? 0 : patienceMs);
         if (call.KeyedRun is { } first)
         {
             origin.Slot = first.Slot;
@@ -148,9 +146,6 @@ static class TurnIds
         { KeyedRun: { } first } => first.Name,
         { Nested: { } nested } => NameOf(nested),
         { Restored: { } first } => $"{first.SessionId:x}/{first.Sequence:x}/{first.Round + call.Round:x}/{Principals.Node:x}",
-
-        // A client of release 0.4.0 does not distinguish its own attempts from a new call with the same key.
-        { Session.IdempotencyKey.Length: > 0, Round: 0 } => null,
         { Session: { } session } => NameOf(call.FirstSession ?? session, call.Round, session.Principal),
         { Tick: { } tick } => $"tick/{FirstDueMsOf(tick):x}/{call.Round:x}/{tick.Name.Length:x}/{tick.Name}",
         _ => null,

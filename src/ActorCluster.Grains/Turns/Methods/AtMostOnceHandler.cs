@@ -2,7 +2,6 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Turns;
@@ -11,17 +10,13 @@ namespace ActorCluster.Grains.Turns;
 static class AtMostOnceHandler
 {
     /// <summary>Returns why a call of such a handler is rejected, or null.</summary>
-    public static Failure? Check(GrainHandler handler, CallMode mode, uint level)
+    public static Failure? Check(GrainHandler handler, CallMode mode)
     {
         var conflict = mode == CallMode.JoinsTransaction ? "be part of a transaction, whose code runs again after a conflict; Send to it instead"
             : handler.IsReadOnly ? "be read-only, because its reply must be stored"
             : handler.Shape is { IsStream: true } ? "return a stream; return a list instead"
             : null;
-        if (conflict is not null) return Failures.NotExecuted(ErrorCode.InvalidArgument, $"{handler.Key} has [AtMostOnce], so it cannot {conflict}");
-        return level >= Capabilities.ComparedCalls ? null : Failures.NotExecuted(
-            ErrorCode.Refused,
-            $"{handler.Key} has [AtMostOnce], which needs capability level {Capabilities.ComparedCalls}; "
-                + $"the cluster has level {level} until all members are upgraded");
+        return conflict is null ? null : Failures.NotExecuted(ErrorCode.InvalidArgument, $"{handler.Key} has [AtMostOnce], so it cannot {conflict}");
     }
 
     /// <summary>Returns the handler for one request.</summary>

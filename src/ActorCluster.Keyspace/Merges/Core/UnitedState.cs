@@ -174,7 +174,7 @@ public static class UnitedState
             _leases.Select(lease => new LeaseState(lease) { ExpiresMs = lease.ExpiresMs + clockMs - Header.ClockMs });
 
         /// <summary>
-        /// Returns the stored replies for the keys that this partition owned (before level 10, a split copied all replies to both halves),
+        /// Returns the stored replies for the keys that this partition owned (up to release 0.6.0, a split copied all replies to both halves),
         /// preserving their remaining retention.
         /// </summary>
         public IEnumerable<AnsweredRequest> Answered(ulong nowMs, HashRange range) => _answered

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
@@ -170,40 +169,6 @@ public static class Commands
         KvRequest.OpOneofCase.Lease => LeaseIds.Home,
         _ => null,
     };
-
-    /// <summary>
-    /// Returns the capability level that the cluster needs to execute a request. Listing a lease's keys may remove them, so it needs the lease level
-    /// too.
-    /// </summary>
-    public static uint LevelOf(KvRequest request) => request switch
-    {
-        { Lease: not null } or { Put.Lease.Length: > 0 } or { Scan.Lease.Length: > 0 } => Capabilities.Leases,
-        { Add: not null } or { Extend: not null } or { Put.TtlMs: > 0 } => Capabilities.Tables,
-        { Put.Condition.ValueSha256.Length: > 0 } or { Delete.Condition.ValueSha256.Length: > 0 } => Capabilities.Tables,
-        _ => 0,
-    };
-
-    /// <summary>Returns the capability level that the cluster needs to import a piece of a backup.</summary>
-    public static uint LevelOf(PartitionSnapshot piece) =>
-        piece.Parts.Any(HasNewGrainData) ? Capabilities.DeadLetters
-        : piece.Leases.Count > 0 || piece.LeasedKeys.Count > 0 ? Capabilities.Leases
-        : Capabilities.Tables;
-
-    /// <summary>Older replicas would ignore dead letters and collections, and would keep the attempts of a reminder after its tick.</summary>
-    static bool HasNewGrainData(PartState part)
-    {
-        if (part.Part != "grains") return false;
-        try
-        {
-            var states = Protocol.Grains.GrainStates.Parser.ParseFrom(part.State);
-            return states.Locks.Count > 0 || states.DeadLetters.Count > 0 || states.Collections.Count > 0
-                || states.Grains.Any(grain => grain.Reminders.Any(reminder => reminder.Attempts is not null));
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return false; // The import rejects the piece, with the parser's message.
-        }
-    }
 
     /// <summary>Returns the hash that a retry of the request must match.</summary>
     public static ulong HashOf(KvRequest request)

@@ -15,7 +15,7 @@ public readonly record struct ApplyContext(ulong Index, ulong Term, ulong TimeMs
 {
     /// <summary>
     /// Gets the version at which the last restore or forced recovery continued, or 0 if there was none. It is above every number of the lost
-    /// history, and it is always 0 below capability level 6.
+    /// history.
     /// </summary>
     public ulong VersionFloor { get; init; }
 }
@@ -59,11 +59,6 @@ public interface IPartitionPart
     /// <exception cref="InvalidDataException">The chunk does not belong to this part. Nothing has changed.</exception>
     void Import(ByteString chunk, HashRange range, in ApplyContext context) =>
         throw new NotSupportedException($"part '{Name}' takes nothing from other clusters");
-
-    /// <summary>
-    /// Gets the capability level that a cluster needs to import the current state, or 0 if any level will do. Any thread may read it.
-    /// </summary>
-    uint ImportLevel => 0;
 
     /// <summary>Starts replacing the whole state with one that <see cref="Capture()"/> produced.</summary>
     IPartRestore BeginRestore();

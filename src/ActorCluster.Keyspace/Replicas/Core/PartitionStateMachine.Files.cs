@@ -23,7 +23,7 @@ public sealed partial class PartitionStateMachine
     /// <summary>Gets whether requested upkeep has not ended yet. Any thread may read it.</summary>
     internal bool HasUpkeep => Volatile.Read(ref _requestedUpkeep) != 0;
 
-    /// <summary>Gets whether a snapshot may have files. Below capability level 10, those must not hold the leftovers of a split.</summary>
+    /// <summary>Gets whether a snapshot may have files. Those must not hold the leftovers of a split by release 0.6.0 or earlier.</summary>
     internal bool MayKeepFiles => !HasLeftovers || _splits.SharesFiles;
 
     bool IStateMachine.NeedsSnapshot => HasUpkeep && MayKeepFiles;

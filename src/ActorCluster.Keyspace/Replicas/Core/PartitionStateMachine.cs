@@ -145,9 +145,6 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
     /// <summary>Gets the reason why the partition cannot merge with the partition below it now, or null.</summary>
     public string? WhyNotMerged => _parts.Select(p => p.WhyNotMerged).FirstOrDefault(why => why is not null);
 
-    /// <inheritdoc cref="IPartitionPart.ImportLevel"/>
-    internal uint ImportLevel => _parts.Select(p => p.ImportLevel).DefaultIfEmpty().Max();
-
     /// <summary>
     /// Gets or sets the callback that the applying thread invokes when <see cref="Place"/> or <see cref="Carried"/> changes. It must not block.
     /// </summary>

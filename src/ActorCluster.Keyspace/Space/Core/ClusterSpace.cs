@@ -5,7 +5,7 @@ namespace ActorCluster.Keyspace.Space;
 
 /// <summary>
 /// Computes the space that each node will use once it has all the replicas that the map assigns to it, and whether another replica fits. Everything
-/// fits on a node that reports no sizes, as those of release 0.6.0 do. Deterministic.
+/// fits on a node that has reported no sizes. Deterministic.
 /// </summary>
 sealed class ClusterSpace
 {

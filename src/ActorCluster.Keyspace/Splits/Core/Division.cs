@@ -19,7 +19,7 @@ public sealed record Division(uint Partition, HashRange Kept, HashRange Gone, Gr
     /// <summary>Gets the partition's time at the split, in milliseconds since 1970.</summary>
     public ulong TimeMs { get; init; }
 
-    /// <summary>Gets whether the split closes the shards of the tables' streams, which all replicas do from capability level 6 on.</summary>
+    /// <summary>Gets whether the split closes the shards of the tables' streams, which the splits of release 0.2.0 did not.</summary>
     public bool ClosesShards { get; init; }
 
     /// <summary>

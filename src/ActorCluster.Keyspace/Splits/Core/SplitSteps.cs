@@ -1,4 +1,3 @@
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
@@ -26,7 +25,6 @@ public static class SplitSteps
         map.Partitions.Any(partition => partition.CarriedBy is not null && partition.Founders.Contains(node));
 
     /// <summary>Returns the next command for a partition's leader to propose, or null.</summary>
-    /// <param name="level">The cluster's capability level.</param>
     /// <param name="map">The latest map known to this node.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="place">The partition's position, from its state.</param>
@@ -34,7 +32,7 @@ public static class SplitSteps
     /// <param name="timeMs">The leader's time.</param>
     /// <param name="clockMs">The partition's clock, if it has expiring keys or leases.</param>
     internal static ByteString? Next(
-        uint level, PartitionMapView map, PartitionView partition, OwnPlace place, SplitOff? carried, ulong timeMs, ulong clockMs)
+        PartitionMapView map, PartitionView partition, OwnPlace place, SplitOff? carried, ulong timeMs, ulong clockMs)
     {
         if (IsDue(partition, place) && map.CarriedBy(partition.Group) is { } half)
         {
@@ -46,9 +44,9 @@ public static class SplitSteps
                 Generation = partition.Generation,
                 FirstHash = partition.FirstHash,
                 LastHash = map.RangeOf(half).Last,
-                ClosesShards = level >= Capabilities.TableLineage,
-                DividesReplies = level >= Capabilities.DividedReplies,
-                SharesFiles = level >= Capabilities.SharedFiles,
+                ClosesShards = true,
+                DividesReplies = true,
+                SharesFiles = true,
             };
             split.Voters.AddRange(half.Founders.Select(f => f.Value));
             return Commands.Split(split, timeMs, clockMs);

@@ -40,7 +40,7 @@ static class StreamShards
 
     /// <summary>
     /// Closes the shards of both partitions and opens a child of the lower one. A stream that has no lineage in either partition, as is always the
-    /// case below capability level 6, continues in the lower partition's original shard.
+    /// case in release 0.2.0, continues in the lower partition's original shard.
     /// </summary>
     /// <returns>The rows of the merged partition.</returns>
     public static IEnumerable<Row> Merge(IRowReader lower, IRowReader upper, Union union)

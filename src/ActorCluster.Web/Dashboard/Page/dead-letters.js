@@ -10,7 +10,6 @@ const reasons = {
   AwaitsDeployment: 'Waiting for a deployment',
   HandlerFails: 'The handler is failing',
   QueueFull: 'The dead-letter queue is full',
-  AwaitsUpgrade: 'Waiting for the cluster upgrade',
   Unavailable: 'The receiver is unavailable',
   TimeZoneMissing: 'The leader lacks the time zone',
   SlowReceiver: 'The receiver is slower than its senders',

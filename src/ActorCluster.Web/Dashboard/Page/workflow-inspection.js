@@ -40,7 +40,7 @@ export class Inspection {
 
   constructor(instance) { this.#instance = instance; }
 
-  /** A failure does not hide the history, which nodes of an earlier release serve too. */
+  /** A failure does not hide the history. */
   async read(state) {
     this.#page = hasEnded(state) && state.signals === 0
       ? undefined

@@ -242,11 +242,11 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
         retry.NoteRun(DeadLetters, isInherited: line.First.Sequence < _scheduler.ChannelOf(line.First).NewFrom);
         line.Plan = PlanAfterFailure(line, retry);
-        if (DeadLetters.KeepsFirstAttempt && line.Plan != LinePlan.Deliver) retry.KeepFirstAttempt(sessionId, line.First.Sequence);
+        if (line.Plan != LinePlan.Deliver) retry.KeepFirstAttempt(sessionId, line.First.Sequence);
         Backlogs.NoteFailure(line, failure);
         HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure || line.BlocksShard;
         if (retry.Reason != DelayReason.Unspecified) _delayed.Add(line);
-        if (retry.ShouldStore && DeadLetters.IsSupported && line.Plan != LinePlan.DeadLetter)
+        if (retry.ShouldStore && line.Plan != LinePlan.DeadLetter)
             ProgressOf(line.First).Failed.Add(new FailedMessage { Sequence = line.First.Sequence, Attempts = retry.Attempts });
         if (line.Plan == LinePlan.Deliver) Pause(line, nowMs);
         else _scheduler.Schedule(line);
@@ -264,7 +264,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         // A handler that still runs could never commit under a closed number.
         var mayBeRunning = retry.Last is { Code: ErrorCode.DeadlineExceeded, Outcome: OutcomeKind.Unknown };
         var needsNumber = retry.Last.Code == ErrorCode.Conflict || (!mayBeRunning && HoldsBackChannel(line));
-        return needsNumber && DeadLetters.IsSupported ? LinePlan.Renumber : LinePlan.Deliver;
+        return needsNumber ? LinePlan.Renumber : LinePlan.Deliver;
     }
 
     /// <summary>A sender that gets receipts can divide a message, or wait for a deployment where an operator can see and skip it.</summary>
@@ -286,7 +286,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     }
 
     /// <summary>
-    /// Renumbers a line whose first message is closed. A leader of the previous release continued with the second message as soon as it had closed
+    /// Renumbers a line whose first message is closed. A leader of release 0.2.0 continued with the second message as soon as it had closed
     /// the first, so a second message that an earlier leader knew must be closed as well.
     /// </summary>
     void Renumber(OutboxLine line)
@@ -358,7 +358,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     {
         var (pending, retry) = (line.First, line.Retry!);
         var dead = new FailedMessage { Sequence = pending.Sequence, Attempts = retry.Attempts, Failure = retry.Last };
-        dead.KeepsContext = DeadLetters.KeepsContext && !pending.Message.Context.IsEmpty;
+        dead.KeepsContext = !pending.Message.Context.IsEmpty;
 
         // A sender that compensates for a failed message must not do so again after an operator's retry.
         var isNotified = !pending.Message.WasRetried && pending.Message.MessageType != Undelivered.Descriptor.FullName;

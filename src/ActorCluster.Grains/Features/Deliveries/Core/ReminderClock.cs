@@ -239,7 +239,7 @@ sealed class ReminderClock(DeliveryLimits limits)
             return;
         }
 
-        if (retry.ShouldStore && DeadLetters.IsSupported) _progress.Enqueue(new EffectsProgress { FailedTicks = { failed } });
+        if (retry.ShouldStore) _progress.Enqueue(new EffectsProgress { FailedTicks = { failed } });
         if (retry.Reason != DelayReason.Unspecified) MarkDelayed(active);
         _paused.Enqueue(active, nowMs + (ulong)retry.NextPauseMs(_delayed.Count));
     }

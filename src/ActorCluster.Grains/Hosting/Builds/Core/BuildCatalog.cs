@@ -23,7 +23,7 @@ sealed class BuildCatalog
         (Members, Own) = ([.. members.Members.Values.Where(member => member.State != MemberState.Removed)], own);
         _nodes = others.Append(own).ToDictionary(node => node.Uid);
         Builds = [.. _nodes.Values.Select(node => node.Build).OrderBy(build => build.Id).Prepend(own.Build).Union(Applications.Builds)];
-        Pending = [.. Members.Where(m => m.Node.Capability >= Capabilities.Deployments && !(Of(m)?.Incarnation >= m.Incarnation))];
+        Pending = [.. Members.Where(m => !(Of(m)?.Incarnation >= m.Incarnation))];
         Available = [.. Members.Where(member => member.IsActive && Of(member)?.Incarnation == member.Incarnation)];
         foreach (var build in Builds)
         {

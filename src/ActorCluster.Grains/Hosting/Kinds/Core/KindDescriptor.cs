@@ -45,7 +45,7 @@ sealed record KindDescriptor(Func<ReplicatedGrain> Create, ReplicatedGrain Proto
         return Options.Check();
     }
 
-    /// <summary>Describes the attributes that cannot take effect. They are not errors, because earlier releases accepted them.</summary>
+    /// <summary>Describes the attributes that cannot take effect. They are not errors, because the rest of the class works.</summary>
     public IEnumerable<string> Warnings()
     {
         if (Prototype is not InMemoryGrain && Class.IsDefined(typeof(SkipQuorumCheckAttribute), inherit: true))

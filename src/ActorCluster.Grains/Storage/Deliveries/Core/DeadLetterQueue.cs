@@ -90,9 +90,7 @@ sealed class DeadLetterQueue
             .Select(row => Parse(GrainRows.DeadLetterOf(row.Key), row.Value));
     }
 
-    /// <summary>
-    /// Returns what a snapshot writes. A queue that was never used writes nothing, so its snapshots equal those of the previous release.
-    /// </summary>
+    /// <summary>Returns what a snapshot writes. A queue that was never used writes nothing.</summary>
     public static IEnumerable<GrainStates> Chunks(IRowReader rows, HashRange range)
     {
         var last = TotalsOf(rows).LastNumber;

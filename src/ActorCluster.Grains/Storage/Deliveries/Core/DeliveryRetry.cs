@@ -8,21 +8,11 @@ using Google.Protobuf;
 namespace ActorCluster.Grains.Storage;
 
 /// <summary>What a leader knows about its partition's dead-letter queue. The state machine decides whether a letter really fits.</summary>
-/// <param name="IsSupported">Whether the cluster's capability level allows dead letters, stored attempts and renumbering.</param>
 /// <param name="FreeBytes">The remaining capacity.</param>
-readonly record struct DeadLetterCapacity(bool IsSupported, long FreeBytes)
+readonly record struct DeadLetterCapacity(long FreeBytes)
 {
-    /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.FailedRuns"/>.</summary>
-    public bool CountsRuns { get; init; }
-
-    /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.FirstAttempt"/>.</summary>
-    public bool KeepsFirstAttempt { get; init; }
-
     /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.LastRunMs"/>.</summary>
     public bool ContinuesRuns { get; init; }
-
-    /// <summary>Gets whether the capability level allows <see cref="DeadLetter.Context"/>.</summary>
-    public bool KeepsContext { get; init; }
 }
 
 /// <summary>Tracks the failed attempts of one message or reminder tick, and decides when it becomes a dead letter.</summary>
@@ -103,7 +93,7 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
     {
         if (!queue.ContinuesRuns)
         {
-            if (queue.CountsRuns) CountFailedRun();
+            CountFailedRun();
             return;
         }
 
@@ -163,8 +153,8 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
     /// <summary>Returns whether a dead letter of this size can be stored now. If not, <see cref="Reason"/> says why.</summary>
     public bool FitsInto(DeadLetterCapacity queue, long letterBytes)
     {
-        if (queue.IsSupported && letterBytes <= queue.FreeBytes) return true;
-        Reason = queue.IsSupported ? DelayReason.QueueFull : DelayReason.AwaitsUpgrade;
+        if (letterBytes <= queue.FreeBytes) return true;
+        Reason = DelayReason.QueueFull;
         return false;
     }
 

@@ -27,7 +27,7 @@ static class OutboxProgress
             foreach (var failed in channel.Failed)
                 if (Find(channel, failed.Sequence) is { } message) outbox.StoreAttempts(message, failed.Attempts);
 
-            // Only leaders of the previous release propose this. Their entries are still in logs, and in clusters that are being upgraded.
+            // Only the logs of release 0.2.0 have this.
             foreach (var given in channel.GivenUp)
                 if (Find(channel, given.Sequence) is { } message) Remove(message, given.Notice);
 
@@ -42,7 +42,7 @@ static class OutboxProgress
                 }
 
                 var letter = DeadLetterQueue.LetterOf(message, dead.Attempts, dead.Failure);
-                if (!dead.KeepsContext) letter.Context = Google.Protobuf.ByteString.Empty; // An older replica would not store it.
+                if (!dead.KeepsContext) letter.Context = Google.Protobuf.ByteString.Empty; // The letters of 0.6.0 and earlier have none.
                 if (queue.TryAdd(letter, progress.MaxDeadLetterBytes, context.TimeMs))
                 {
                     letters.Add((letter, dead.Notice is not null));

@@ -1,6 +1,5 @@
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
@@ -93,12 +92,6 @@ sealed class CollectionsOfTurn
         if (_work.HasEnded) throw new InvalidOperationException("A durable collection cannot be changed after the activation or the turn has ended.");
         if (adds && _work.DeletesState)
             throw new InvalidOperationException("A value cannot be stored after DeleteState, because the deletion would discard it.");
-        if (_work.Grain.Scope.Level() is < Capabilities.Collections and var level)
-        {
-            throw new InvalidOperationException(
-                "Handlers can change durable collections only after all members are upgraded: "
-                + $"the cluster has capability level {level}, but level {Capabilities.Collections} is required.");
-        }
     }
 
     /// <summary>Returns the prefix for a collection that gets its first item.</summary>

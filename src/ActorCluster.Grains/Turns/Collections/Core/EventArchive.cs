@@ -6,7 +6,7 @@ namespace ActorCluster.Grains.Turns;
 /// <summary>
 /// Stores the events that an event-sourced grain has folded into its snapshot, for as long as they belong to its history.
 /// Invariant: the positions are consecutive. The archive counts only if it ends at the snapshot's position, because a grain that cannot use
-/// collections, as in an earlier release, folds events without archiving them.
+/// collections folds events without archiving them, as every grain of release 0.2.0 has done.
 /// </summary>
 sealed class EventArchive(ReplicatedGrain grain)
 {

@@ -56,8 +56,6 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
         CheckSize(Keyspace.RequestValidation.CheckValue("message", message.Length), nameof(message));
         if (Recorded.Messages.Count >= ReplicatedGrain.MaxMessagesPerTurn)
             throw new InvalidOperationException($"a turn can send at most {ReplicatedGrain.MaxMessagesPerTurn} messages");
-        if (idempotencyKey.Length > 0 && grain.Scope.Level() < Capabilities.MessageKeys)
-            throw new InvalidOperationException("a message can have an idempotency key only after all members are upgraded");
 
         Recorded.Messages.Add(new OutgoingMessage
         {
@@ -69,15 +67,9 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
             TraceParent = GrainTracing.Sent,
             IdempotencyKey = idempotencyKey,
             Receipt = receipt is null ? null : new OutboxReceipt(receipt) { Partition = grain.Scope.PartitionOf(grain.Identity) },
-            Context = ContextToSend(),
+            Context = RequestContext.Current,
         });
     }
-
-    /// <summary>A receiver may depend on the context, such as on its tenant, so the message must not leave without it.</summary>
-    ByteString ContextToSend() => RequestContext.Current.IsEmpty || grain.Scope.Level() >= Capabilities.MessageContexts
-        ? RequestContext.Current
-        : throw new InvalidOperationException(
-            "a message can carry a request context only after all members are upgraded; until then, call RequestContext.Clear before Send");
 
     public void Remind(string name, DateTimeOffset at, IMessage message, ReminderSchedule? schedule = null) =>
         Remind(name, Milliseconds(at), message, schedule);

@@ -4,11 +4,10 @@ namespace ActorCluster.Grains.Turns;
 
 /// <summary>The cluster information that handlers need in order to send messages and set reminders.</summary>
 /// <param name="PartitionOf">Returns the partition of an identity in the initial partition map.</param>
-/// <param name="Missing">Returns why effects are not available yet, or null. It is called before the first entry with effects is proposed.</param>
-sealed record EffectsScope(Func<string, uint> PartitionOf, Func<string?> Missing)
+sealed record EffectsScope(Func<string, uint> PartitionOf)
 {
     /// <summary>The scope of a grain that is tested without a cluster.</summary>
-    public static readonly EffectsScope None = new(static _ => 0, static () => null);
+    public static readonly EffectsScope None = new(static _ => 0);
 
     /// <summary>Gets the function that returns the cluster's capability level.</summary>
     public Func<uint> Level { get; init; } = static () => Capabilities.Current;

@@ -7,7 +7,7 @@ static class GrainKindName
 {
     /// <summary>Returns the kind that the class's attribute or its only interface names, or null if it has no interface or several.</summary>
     public static string? Of(Type grain) => grain.GetCustomAttribute<GrainAttribute>(inherit: true) is { } named
-        // A generic class without a generic grain interface keeps the kind that it had in release 982f35f.
+        // A generic class without a generic grain interface has no suffix, because release 0.2.0 has stored its grains without one.
         ? named.Kind + (AllInterfacesOf(grain).Any(i => i.Contract.IsGenericType) ? GenericGrains.SuffixOf(grain) : "")
         : InterfacesOf(grain).Take(2).ToList() is [var only] ? only.Kind : null;
 

@@ -21,7 +21,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
     public void Add<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string name, Func<TInterface, TMessage, CancellationToken, Task<TReply>> call)
     {
-        // The host does not use method.Message, because references that release 982f35f generated have a format that checks no names.
+        // The host binds the arguments by its own contract, because the format in method.Message may check no names.
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
         var declared = CalledBy(method, codec.Method.Method);
         var target = TargetOf(declared);

@@ -14,7 +14,7 @@ sealed class EventCopy<TState>(EventSourcedGrain<TState> grain, EventState<TStat
     /// <summary>The size of the events that stay in the state when older ones are archived. Twice this size triggers archiving.</summary>
     const int RecentBytes = 64 * 1024;
 
-    /// <summary>The size at which a turn stops archiving. A long history from an earlier release moves over several turns.</summary>
+    /// <summary>The size at which a turn stops archiving. A long history from release 0.2.0 moves over several turns.</summary>
     const int ArchivedBytesPerTurn = 256 * 1024;
 
     /// <summary>The approximate size of an archived event in the log, excluding the event.</summary>
