@@ -116,7 +116,6 @@ public class FailureDetectorTests
                         Incarnation = 1,
                         Sequence = probe.Probe.Sequence,
                         ActorsIdleMs = 9_000,
-                        LogStalledMs = 20_000,
                     };
                     if (probe.Probe.To == 2) answer.ActorsIdleMs = 10_001;
                     _detector.Receive(answer, now);
