@@ -91,6 +91,8 @@ sealed class KeyspaceHost(
     /// <summary>Gets the node's view of the partitions and their leaders.</summary>
     public KeyspaceState State => _runtime.State;
 
+    CoordinatorLeader Coordinator => field ??= new(member.Membership, member.Links, setup.Time);
+
     NewGroupPreparation NewGroups => field ??= new(State, member.Links, () => member.Raft!, options.RequestTimeout / 2, setup.Time);
 
     /// <inheritdoc cref="GrainRuntime.ApplicationVersions"/>
@@ -206,7 +208,7 @@ sealed class KeyspaceHost(
 
     PlacementActor.Services PlacementServices() => new(
         () => member.Membership.Current,
-        () => member.Membership.Coordinator?.Status is { Role: RaftRole.Leader, LeaderReady: true },
+        () => Coordinator.IsHere,
         (command, ct) => member.Membership.ProposeAsync(PartitionMapPart.PartName, command, ct),
         new PlacementOptions { GrowsWithNodes = true },
         options.PlacementInterval,

@@ -3,6 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Membership;
+using UpgradeGate = ActorCluster.Membership.UpgradeGate;
 
 namespace ActorCluster.Cli.Health;
 
@@ -28,8 +29,8 @@ static class ClusterFindings
                 "start all nodes, with the same Seeds and Expect")];
         Finding[] found =
         [
-            .. OfMembers(members), .. OfCoordinator(members), .. OfPartitions(members, partitions), .. OfLoss(partitions, nodes),
-            .. OfWarnings(nodes), .. OfSilentNodes(nodes), .. more,
+            .. OfUpgrade(members), .. OfMembers(members), .. OfCoordinator(members), .. OfPartitions(members, partitions),
+            .. OfLoss(partitions, nodes), .. OfWarnings(nodes), .. OfSilentNodes(nodes), .. more,
         ];
         if (found.Length > 0) return [.. found.Where(f => f.IsProblem), .. found.Where(f => !f.IsProblem)];
         return [new(
@@ -37,6 +38,8 @@ static class ClusterFindings
             Text($"{members.Members_.Count(m => m.State == MemberState.Up)} members are Up, ")
                     + Text($"and all {partitions.Partitions_.Count} partitions have a leader"))];
     }
+
+    static Finding[] OfUpgrade(Members members) => UpgradeGate.Of(members) is { } gate ? [new("upgrade", gate.Problem, gate.Remedy)] : [];
 
     static IEnumerable<Finding> OfMembers(Members members)
     {
@@ -105,7 +108,7 @@ static class ClusterFindings
     static IEnumerable<Finding> OfWarnings(IReadOnlyList<NodeReport> nodes) =>
         from node in nodes
         from warning in node.Vitals?.Warnings ?? []
-        where warning.Condition != ReplicasLost
+        where warning.Condition is not (ReplicasLost or UpgradeGate.Condition) // The cluster has these findings.
         where !(warning.Condition is "impaired" or "disk_full" && node.Member.Fitness is { IsRecovering: false }) // The member has this finding.
         select new Finding(node.Member.Name, warning.Text, RemedyOf(warning.Condition, node.Member.Address));
 

@@ -6,7 +6,7 @@ using ActorCluster.Client;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
-using Capabilities = ActorCluster.Membership.Capabilities;
+using UpgradeGate = ActorCluster.Membership.UpgradeGate;
 
 namespace ActorCluster.Cli.Health;
 
@@ -34,7 +34,7 @@ sealed class HealthCommands
     {
         var (members, partitions, nodes) = await LookAsync(client, ct);
         if (!_ctl.IsJson(parsed)) _ctl.Console.Write(Reports.Short(members));
-        var deployment = await ReadDeploymentAsync(client, nodes, ct);
+        var deployment = await ReadDeploymentAsync(client, members, nodes, ct);
         if (!_ctl.IsJson(parsed) && deployment.Nodes.Where(node => node.IsApplicationNode).ToList() is [_, ..] applicationNodes)
             _ctl.Console.Write(ApplicationNodeTable.Of(applicationNodes));
         return Tell(parsed, members, deployment, await FindAsync(client, members, partitions, nodes, deployment, ct));
@@ -46,7 +46,7 @@ sealed class HealthCommands
         var via = _ctl.ViaOf(parsed);
         await Parallel.ForAsync(
             0, nodes.Length, ct, async (i, stop) => nodes[i] = nodes[i] with { HttpTrouble = await TryHttpAsync(nodes[i].Member, via, stop) });
-        var deployment = await ReadDeploymentAsync(client, nodes, ct);
+        var deployment = await ReadDeploymentAsync(client, members, nodes, ct);
         var findings = await FindAsync(client, members, partitions, nodes, deployment, ct);
         var checks = DoctorChecks.Of(nodes, OwnCertificate(parsed), _time.GetUtcNow());
         Finding[] risks = members.Formed ? [.. ZoneFindings.Of(members, partitions), BackupFinding.Of(members)] : [];
@@ -55,9 +55,9 @@ sealed class HealthCommands
     }
 
     /// <summary>Returns an empty report if no node provides one or the token has limits. The nodes' warnings then show unserved work.</summary>
-    static async Task<DeploymentReport> ReadDeploymentAsync(ActorClusterClient client, NodeReport[] nodes, CancellationToken ct)
+    static async Task<DeploymentReport> ReadDeploymentAsync(ActorClusterClient client, Members members, NodeReport[] nodes, CancellationToken ct)
     {
-        if (Array.Find(nodes, n => n is { Vitals: not null, Member.Capability: >= Capabilities.Deployments }) is not { } node) return new();
+        if (UpgradeGate.IsClosedAt(members.Capability) || Array.Find(nodes, n => n.Vitals is not null) is not { } node) return new();
         try
         {
             return await client.Admin.DeploymentAsync(node.Member.Address, ct);
@@ -82,7 +82,7 @@ sealed class HealthCommands
         ActorClusterClient client, Members members, Partitions partitions, NodeReport[] nodes, CancellationToken ct)
     {
         var findings = ClusterFindings.Of(members, partitions, nodes);
-        var canConfirm = members.Formed && members.Capability >= Capabilities.DeadLetters && Array.TrueForAll(nodes, node => node.Vitals is not null);
+        var canConfirm = members.Formed && Array.TrueForAll(nodes, node => node.Vitals is not null);
         if (!canConfirm || findings.Any(f => f.IsProblem)) return findings;
         try
         {

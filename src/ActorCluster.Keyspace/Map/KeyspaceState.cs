@@ -78,13 +78,17 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
 
     /// <summary>
     /// Gets the reason why this node serves no requests, or null. A node is fenced when the cluster removed it while it was still running, because
-    /// its view may be stale (guarantee G8). It resumes serving after it rejoins. A node that leaves gracefully serves until it stops.
+    /// its view may be stale (guarantee G8). It resumes serving after it rejoins. A node that leaves gracefully serves until it stops. A node is also
+    /// fenced while the cluster's level is below <see cref="Capabilities.Oldest"/>.
     /// </summary>
     public Failure? Fence => _members.Find(self) is { State: MemberState.Removed, HasLeft: false } removed
         ? Failures.NotExecuted(ErrorCode.NotAMember, $"{removed.Name} was removed from the cluster ({removed.Evidence}) and is joining again")
-        : null;
+        : GateFailure(ErrorCode.NotAMember);
 
-    /// <summary>Gets the latest partition map known to this node, or null before the node joins a cluster.</summary>
+    /// <summary>Returns a failure that names the members that are too old and the remedy, or null if the <see cref="UpgradeGate"/> is open.</summary>
+    internal Failure? GateFailure(ErrorCode code) => UpgradeGate.Of(_members) is { } gate ? Failures.NotExecuted(code, gate.Text) : null;
+
+    /// <summary>Gets the latest partition map known to this node, or null until it has joined a cluster whose level it serves.</summary>
     public PartitionMapView? Map => _map;
 
     /// <summary>
@@ -130,7 +134,7 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     }
 
     /// <summary>Returns why this node serves no requests, or null.</summary>
-    internal Failure? Unready() => _map is null ? NoMap() : Fence;
+    internal Failure? Unready() => Fence ?? (_map is null ? NoMap() : null);
 
     /// <summary>Creates the failure for a request that arrives before the first partition map.</summary>
     internal static Failure NoMap() =>
@@ -244,7 +248,7 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
             if (hint.Value.Address == address) _hints.TryRemove(hint);
     }
 
-    /// <summary>Applies a membership snapshot. Its partition map is ignored unless it is newer.</summary>
+    /// <summary>Applies a membership snapshot. Its map is ignored unless it is newer and the <see cref="UpgradeGate"/> is open.</summary>
     /// <returns>Whether the partition map changed.</returns>
     internal bool Update(MembershipSnapshot members)
     {
@@ -252,7 +256,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
         _members = members;
         FullDisks = [.. members.Members.Values.Where(m => m.Uid != Self && m.Impairment == Impairment.DiskFull && !m.Node.Fitness.IsRecovering)];
         if (members.Capability != level) CapabilityChanged?.Invoke();
-        if (members.Partitions is not { } map || (_map is { } current && map.Version <= current.Version)) return false;
+
+        // Without a map, no replica opens.
+        if (members.IsGated || members.Partitions is not { } map || (_map is { } current && map.Version <= current.Version)) return false;
         _map = PartitionMapView.Of(map);
         _ = Clock?.RefreshAsync();
         _mapKnown.TrySetResult();

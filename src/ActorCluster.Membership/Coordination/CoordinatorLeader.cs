@@ -20,8 +20,11 @@ public sealed class CoordinatorLeader(MembershipService membership, NodeLinks li
 
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Gets a value that indicates whether this node is the coordinator's leader and is ready.</summary>
-    public bool IsHere => membership.Coordinator?.Status is { Role: RaftRole.Leader, LeaderReady: true };
+    /// <summary>
+    /// Gets a value that indicates whether this node is the coordinator's leader and is ready to commit the commands of parts. It is not ready while
+    /// the cluster's level is below <see cref="Capabilities.Oldest"/>.
+    /// </summary>
+    public bool IsHere => membership.Coordinator?.Status is { Role: RaftRole.Leader, LeaderReady: true } && !membership.Current.IsGated;
 
     /// <summary>Sends a request to the coordinator's leader, whichever node that is.</summary>
     /// <param name="question">Creates the request. It is called once per attempt.</param>
@@ -31,10 +34,7 @@ public sealed class CoordinatorLeader(MembershipService membership, NodeLinks li
     public async Task<(LinkMessage? Answer, Failure? Failure)> AskAsync(
         Func<LinkMessage> question, Func<LinkMessage, Failure?> failureOf, CancellationToken ct)
     {
-        if (membership.Current.Capability < Capabilities.Tables)
-            return (null, Failures.NotExecuted(
-                ErrorCode.InvalidArgument,
-                "not all nodes of the cluster support this feature yet; upgrade them to this version"));
+        if (UpgradeGate.Of(membership.Current) is { } gate) return (null, Failures.NotExecuted(ErrorCode.NotAMember, gate.Text));
         var last = Failures.NotExecuted(ErrorCode.NoQuorum, "no voter of the coordinator group is reachable");
         while (!ct.IsCancellationRequested)
         {

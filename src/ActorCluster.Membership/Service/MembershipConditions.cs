@@ -8,6 +8,7 @@ static class MembershipConditions
     public static NodeCondition[] Of(MembershipService membership) =>
     [
         new("join_rejected", _ => membership.JoinProblem is { } problem ? $"the cluster rejects its request to join: {problem}" : null),
+        new(UpgradeGate.Condition, _ => UpgradeGate.Of(membership.Current)?.Text),
         new("replicas_lost", _ => LostReplicas.Describe(membership.Current)),
         new("peer_quarantined", _ => membership.Quarantined is [var first, ..]
             ? $"the process at {first.Address} is in quarantine: {first.Reason}"

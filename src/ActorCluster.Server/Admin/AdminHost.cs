@@ -92,6 +92,7 @@ sealed class AdminHost(
     /// <exception cref="MembershipException">The coordinator is unavailable.</exception>
     async Task GiveUpAsync(IReadOnlySet<NodeUid> removed, CancellationToken ct)
     {
+        if (!await IsGateOpenWithoutAsync(removed, ct).ConfigureAwait(false)) return;
         if (member.Membership.Current.Partitions is not { } current || Plan(PartitionMapView.Of(current)) is null) return;
         var unneeded = Failures.NotExecuted(ErrorCode.Conflict, "no partition has to shrink");
         var reply = await map.PlanAsync(known => new(Plan(known) is { } command ? (command, null) : (null, unneeded)), ct).ConfigureAwait(false);
@@ -99,6 +100,28 @@ sealed class AdminHost(
 
         PartitionMapCommand? Plan(PartitionMapView known) => MapEdits.GiveUp(known, removed, [.. member.Membership.Current.Members.Values
             .Where(m => m.CommittedState is MemberState.Up or MemberState.Joining).Select(m => m.Uid)]);
+    }
+
+    /// <summary>The removal of the last member that is too old opens the gate, but this node may not have heard of that removal yet.</summary>
+    async Task<bool> IsGateOpenWithoutAsync(IReadOnlySet<NodeUid> removed, CancellationToken ct)
+    {
+        var isOpen = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        member.Membership.Changed += Check;
+        try
+        {
+            Check(member.Membership.Current);
+            return await isOpen.Task.WaitAsync(ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            member.Membership.Changed -= Check;
+        }
+
+        void Check(Membership.MembershipSnapshot members)
+        {
+            if (!members.IsGated || removed.All(uid => members.Find(uid) is null or { CommittedState: MemberState.Removed }))
+                isOpen.TrySetResult(!members.IsGated);
+        }
     }
 
     (PartitionMapCommand? Command, Failure? Refused) PlanLead(PartitionMapView known, uint partition, Membership.Member leader)

@@ -49,7 +49,8 @@ public sealed record HealthReport(
         if (partitions is not null)
         {
             var leaderless = partitions.Partitions_.Where(p => new NodeUid(p.Leader).IsNone).ToList();
-            if (partitions.Partitions_.Count == 0) reasons.Add("the partition map has not arrived yet");
+            if (Membership.UpgradeGate.Of(members) is { } gate) reasons.Add(gate.Text);
+            else if (partitions.Partitions_.Count == 0) reasons.Add("the partition map has not arrived yet");
             else if (leaderless.Count == partitions.Partitions_.Count) reasons.Add("this node knows no leader for any partition");
             else if (!wasReady) reasons.AddRange(members.Lacking);
             broken.AddRange(

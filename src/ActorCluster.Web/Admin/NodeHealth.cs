@@ -16,8 +16,8 @@ public sealed class NodeHealth(string self, IAdminQueries admin)
         var report = HealthReport.From(self, members, members.Formed ? admin.Partitions() : null, admin.Groups(), _wasReady);
         if (report.IsReady) _wasReady = true;
 
-        // A lost replica is also one of the node's warnings, for its log and its metrics.
-        var warnings = admin.Warnings.Where(warning => !report.Broken.Contains(warning));
+        // A lost replica and an incomplete upgrade are also among the node's warnings, for its log and its metrics.
+        var warnings = admin.Warnings.Where(warning => !report.Broken.Contains(warning) && !report.Reasons.Contains(warning));
         return report with { Warnings = [.. report.Warnings, .. warnings, .. HealthReport.Short([.. admin.ClusterWarnings])] };
     }
 }

@@ -15,6 +15,9 @@ public static class Capabilities
     /// </summary>
     public const uint Current = ContinuedRuns;
 
+    /// <summary>The lowest level at which this build serves data. Below it, a node runs only membership and its admin endpoints.</summary>
+    public const uint Oldest = 10;
+
     /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
     public const uint Renewal = 2;
 

@@ -35,6 +35,9 @@ public sealed record MembershipSnapshot(
     /// <summary>Gets whether every member requires tokens, whatever its own settings say.</summary>
     internal bool IsClosed { get; init; }
 
+    /// <summary>Gets whether the node may run only membership and its admin endpoints (see <see cref="UpgradeGate"/>).</summary>
+    internal bool IsGated => UpgradeGate.IsClosedAt(Capability);
+
     /// <summary>Creates a snapshot without members, for a node that does not know its cluster yet.</summary>
     public static MembershipSnapshot Empty(NodeUid self) =>
         new(self, "", 0, ImmutableSortedDictionary<NodeUid, Member>.Empty, [], null);
