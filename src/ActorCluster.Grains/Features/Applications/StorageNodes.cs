@@ -190,6 +190,7 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
         var request = new ApplicationRequest { Heartbeat = new Heartbeat() };
         var reply = await StorageLink.AskAsync(node.Links, seed, request, ApplicationLimits.Silence).ConfigureAwait(false);
         if (reply.View is not { } view) return $"{seed}: {reply.Failure?.Message}";
+        if (UpgradeGate.Of(StorageViews.ToSnapshot(view, node.State.Self, static _ => false)) is { } gate) return $"{seed}: {gate.Text}";
         Apply(view);
         return null;
     }

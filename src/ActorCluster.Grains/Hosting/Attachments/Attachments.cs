@@ -77,7 +77,7 @@ sealed class Attachments(NodeContext node)
         lock (_gate)
         {
             _members = members;
-            var hasJoined = members.Partitions is not null && members.Find(members.Self)?.State != MemberState.Removed;
+            var hasJoined = members is { Partitions: not null, IsGated: false } && members.Find(members.Self)?.State != MemberState.Removed;
             _acceptsSinceMs = hasJoined ? _acceptsSinceMs ?? node.NowMs : null;
             lost = [.. _ofMembers.Where(known => !IsAlive(members, known.Key, known.Value.Incarnation)).Select(known => known.Value.Attachment)];
             foreach (var attachment in lost) _ofMembers.Remove(attachment.Uid);
