@@ -445,6 +445,7 @@ public sealed class ActorCtl
             {
                 RequestTimeout = timeout,
                 Label = "actorctl",
+                ConnectsDuringUpgrade = true,
                 Tls = _tls.FilesOf(parsed),
                 Via = ViaOf(parsed),
                 Token = _token.Of(parsed),

@@ -95,6 +95,9 @@ public sealed record ActorClusterClientOptions
     public override string ToString() =>
         $"{nameof(ActorClusterClientOptions)} {{ {nameof(Label)} = {Label}, {nameof(ClusterName)} = {ClusterName} }}";
 
+    /// <summary>Gets whether a node that waits for the upgrade of other members counts as connected. It serves only admin requests.</summary>
+    internal bool ConnectsDuringUpgrade { get; init; }
+
     internal Func<string, string>? AddressMap => Via.Count == 0 ? null : address => Via.GetValueOrDefault(address, address);
 
     internal CallOptions ForCalls(ulong owner) => new()

@@ -33,6 +33,9 @@ sealed class ClientLeaders : ILeaders
         };
     }
 
+    /// <inheritdoc cref="ActorClusterClientOptions.ConnectsDuringUpgrade"/>
+    public bool ConnectsDuringUpgrade { get; init; }
+
     /// <summary>Gets the kinds of the classes that serve the kinds of interfaces, as of the last map that was read.</summary>
     public IReadOnlyDictionary<string, string> KindAliases { get; private set; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
@@ -76,7 +79,7 @@ sealed class ClientLeaders : ILeaders
     /// <exception cref="NotExecutedException">No node responded in time. The message gives the result for each node.</exception>
     public async Task ConnectAsync(CancellationToken ct)
     {
-        if ((await FindAsync("", ct)).Failure is { } failure) throw new NotExecutedException(failure.Code, failure.Message);
+        if ((await FindAsync("", ct)).Failure is { } failure && !IsAcceptedGate(failure)) throw new NotExecutedException(failure.Code, failure.Message);
     }
 
     /// <summary>
@@ -128,6 +131,7 @@ sealed class ClientLeaders : ILeaders
         var (_, answer, why) = await _links.AskAsync(address, new LinkMessage { GetRoutes = new() }, _attemptTimeout, ct);
         if (answer?.Failure is { Code: ErrorCode.UnknownCaller or ErrorCode.Refused or ErrorCode.TooManyRequests } refused)
             throw ClusterRequestException.From(refused);
+        if (answer?.Failure is { } gate && IsAcceptedGate(gate)) throw ClusterRequestException.From(gate);
         if (answer?.Routes is not { MapVersion: > 0 } routes || routes.MapVersion < Volatile.Read(ref _newest))
         {
             troubles[address] = answer is null ? why : answer.Failure?.Message ?? "it has not joined a cluster yet";
@@ -143,6 +147,9 @@ sealed class ClientLeaders : ILeaders
         Volatile.Write(ref _newest, routes.MapVersion);
         return _table = new PartitionTable(routes);
     }
+
+    /// <summary>A node that waits for the upgrade of other members rejects a request for the map with this code.</summary>
+    bool IsAcceptedGate(Failure failure) => ConnectsDuringUpgrade && failure.Code == ErrorCode.Conflict;
 
     /// <summary>Forgets a disconnected node as a leader, because its partitions have another leader by now or will soon.</summary>
     void Forget(string address)

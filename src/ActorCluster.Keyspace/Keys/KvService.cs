@@ -27,7 +27,7 @@ public sealed class KvService(KeyspaceState state, KeyspaceOptions options, Dead
             reply => reply.Failure,
             forClients: true,
             recordsAt: message => TargetOf(message.KvRequest, asked: null));
-        handlers.Answer(Content.GetRoutes, (_, _) => ValueTask.FromResult(new LinkMessage { Routes = Routes() }), forClients: true);
+        handlers.Answer(Content.GetRoutes, (_, _) => ValueTask.FromResult(RoutesOrGate()), forClients: true);
     }
 
     /// <summary>Executes one attempt of a request.</summary>
@@ -74,6 +74,9 @@ public sealed class KvService(KeyspaceState state, KeyspaceOptions options, Dead
         state.Complete(reply.Failure);
         return reply;
     }
+
+    /// <summary>The code <c>Conflict</c> lets actorctl tell a node that waits for an upgrade from one that has not joined.</summary>
+    LinkMessage RoutesOrGate() => state.GateFailure(ErrorCode.Conflict) is { } gate ? new() { Failure = gate } : new() { Routes = Routes() };
 
     Routes Routes()
     {
