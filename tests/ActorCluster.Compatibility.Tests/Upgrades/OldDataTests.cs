@@ -8,47 +8,31 @@ namespace ActorCluster.Tests.Upgrades;
 /// <summary>
 /// Tests the promise that a release's data directories open intact in every later release. Data/make wrote these with that release's nodes.
 /// </summary>
-public sealed class OldDataTests : IDisposable
+public sealed class OldDataTests
 {
-    readonly string _directory = Directory.CreateTempSubdirectory("old-data-").FullName;
-
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
-
     [Theory]
-    [InlineData("0.1.0", "one")]
-    [InlineData("0.1.0", "three")]
-    public async Task Data_from_a_release_is_readable_and_writable(string release, string cluster)
+    [InlineData("one", null)]
+    [InlineData("three", null)]
+    [InlineData("three", LostNodeDataAttribute.GracePeriod)]
+    [InlineData("three", LostNodeDataAttribute.Manual)]
+    public async Task Data_from_a_release_is_readable_and_writable(string name, string? lostUnder)
     {
-        var contents = ReleaseData.Extract<Contents>(release, cluster, _directory);
+        await using var cluster = new UpgradedCluster(level: 2, () => new());
+        var contents = ReleaseData.Extract<Contents>("0.1.0", name, cluster.Folder);
         var names = contents.Members.Keys.Order(StringComparer.Ordinal).ToArray();
-        var addresses = Ports.TakeAddresses(names.Length);
-        var nodes = names.Select((name, i) => new ClusterNode(
-            new ActorClusterOptions
-            {
-                Name = name,
-                Listen = addresses[i],
-                Seeds = [.. addresses],
-                Expect = names.Length,
-                DataDirectory = Path.Combine(_directory, name),
-                // Both kinds of store must be able to load the data.
-                KeysOn = i == 0 ? StatePlace.Disk : StatePlace.Memory,
-                GrainsOn = i == 0 ? StatePlace.Disk : StatePlace.Memory,
-            },
-            // Start at the time the data was written, because idle sessions expire.
-            new ClusterNodeSetup { Time = new ShiftedTime(contents.Time) })).ToArray();
-        try
-        {
-            await Task.WhenAll(nodes.Select(n => n.StartAsync()));
-            await Task.WhenAll(nodes.Select(n => n.Joined)).WaitAsync(Soon);
-            Assert.All(nodes, node => Assert.Equal((contents.ClusterId, contents.Members[node.Name]), (node.Membership.ClusterId, node.Uid.Value)));
-            foreach (var node in nodes) await HoldsAsync(node, contents);
-            await RepeatAsync(nodes[^1], contents);
-            Assert.Equal(58, (await nodes[0].Grains.CallAsync<CounterValue>("counter", "counter-9", new CounterAdd { Amount = 1 }, Soon)).Value);
-        }
-        finally
-        {
-            foreach (var node in nodes) await node.DisposeAsync();
-        }
+
+        // The clocks start at the time the data was written, because idle sessions expire. Both kinds of store must be able to load the data.
+        await cluster.StartAsync(
+            contents.Time,
+            names,
+            options => options.KeysOn = options.GrainsOn = options.Name == names[^1] ? StatePlace.Disk : StatePlace.Memory,
+            lostUnder);
+
+        var nodes = cluster.Nodes;
+        Assert.All(nodes, node => Assert.Equal((contents.ClusterId, contents.Members[node.Name]), (node.Membership.ClusterId, node.Uid.Value)));
+        foreach (var node in nodes) await HoldsAsync(node, contents);
+        await RepeatAsync(nodes[^1], contents);
+        Assert.Equal(58, (await nodes[0].Grains.CallAsync<CounterValue>("counter", "counter-9", new CounterAdd { Amount = 1 }, Soon)).Value);
     }
 
     static async Task HoldsAsync(ClusterNode node, Contents contents)

@@ -14,7 +14,7 @@ public sealed class ReleaseDataTests : IAsyncLifetime
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     static readonly string[] Identities = [.. StoredContents.Rounds.SelectMany(StoredContents.Identities)];
 
-    readonly UpgradedCluster _cluster = new(StoredKinds.All);
+    readonly UpgradedCluster _cluster = new(level: 5, StoredKinds.All);
     StoredContents _contents = null!;
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -22,9 +22,10 @@ public sealed class ReleaseDataTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Theory]
-    [InlineData("one", StatePlace.Disk)]
-    [InlineData("three", StatePlace.Memory)]
-    public async Task Data_directories_open_with_every_item(string cluster, StatePlace keysAndGrainsOn)
+    [InlineData("one", StatePlace.Disk, null)]
+    [InlineData("three", StatePlace.Memory, null)]
+    [LostNodeData("three", StatePlace.Memory)]
+    public async Task Data_directories_open_with_every_item(string cluster, StatePlace keysAndGrainsOn, string? lostUnder)
     {
         Extract(cluster);
         Assert.NotEmpty(Directory.GetFiles(_cluster.Folder, "*.sst", SearchOption.AllDirectories));
@@ -34,7 +35,7 @@ public sealed class ReleaseDataTests : IAsyncLifetime
         {
             (options.KeysOn, options.GrainsOn) = (keysAndGrainsOn, keysAndGrainsOn);
             (options.Tokens, options.ClusterSecret) = (true, secret);
-        });
+        }, lostUnder);
         Assert.All(
             _cluster.Nodes,
             node => Assert.Equal((_contents.ClusterId, _contents.Members[node.Name]), (node.Membership.ClusterId, node.Uid.Value)));

@@ -14,14 +14,15 @@ public sealed class ReleaseDataTests
     static readonly string[] Identities = [.. StoredContents.Rounds.SelectMany(StoredContents.Identities)];
 
     [Theory]
-    [InlineData("one", StatePlace.Disk)]
-    [InlineData("three", StatePlace.Memory)]
-    public async Task Data_directories_open_with_every_item(string name, StatePlace grainsOn)
+    [InlineData("one", StatePlace.Disk, null)]
+    [InlineData("three", StatePlace.Memory, null)]
+    [LostNodeData("three", StatePlace.Memory)]
+    public async Task Data_directories_open_with_every_item(string name, StatePlace grainsOn, string? lostUnder)
     {
-        await using var cluster = new UpgradedCluster(StoredKinds.All);
+        await using var cluster = new UpgradedCluster(level: 6, StoredKinds.All);
         var contents = Extract(name, cluster);
         if (grainsOn == StatePlace.Disk) Assert.NotEmpty(Directory.GetFiles(cluster.Folder, "*.sst", SearchOption.AllDirectories));
-        await cluster.StartAsync(contents.RemindersDue, contents.Members, options => options.GrainsOn = grainsOn);
+        await cluster.StartAsync(contents.RemindersDue, contents.Members, options => options.GrainsOn = grainsOn, lostUnder);
         await using var client = await cluster.ConnectAsync();
 
         // A retry with the same idempotency key returns the stored reply and stocks nothing.
@@ -35,7 +36,7 @@ public sealed class ReleaseDataTests
     [Fact]
     public async Task A_backup_restores_every_item_into_a_cluster_of_another_size()
     {
-        await using var cluster = new UpgradedCluster(StoredKinds.All);
+        await using var cluster = new UpgradedCluster(level: 6, StoredKinds.All);
         var contents = Extract("three", cluster);
         await cluster.StartAsync(contents.RemindersDue, ["restored"], options => options.Partitions = 3);
         await using var client = await cluster.ConnectAsync();

@@ -4,21 +4,25 @@ using ActorCluster.Workflows;
 
 namespace ActorCluster.Tests.Upgrades.ReleaseA9154996;
 
-public sealed class Release0_4DataTests() : ReleaseDataTests("0.4.0");
+public sealed class Release0_4DataTests() : ReleaseDataTests("0.4.0", level: 7);
 
-public sealed class Release0_5DataTests() : ReleaseDataTests("0.5.0");
+public sealed class Release0_5DataTests() : ReleaseDataTests("0.5.0", level: 8);
 
-public sealed class Release0_6DataTests() : ReleaseDataTests("0.6.0");
+public sealed class Release0_6DataTests() : ReleaseDataTests("0.6.0", level: 9);
 
-public sealed class Release0_7DataTests() : ReleaseDataTests("0.7.0");
+public sealed class Release0_7DataTests() : ReleaseDataTests("0.7.0", level: 10);
 
 /// <summary>Opens the data directories and restores the continuous backup that a release wrote with Data/0.4.0/Write.cs.</summary>
 public abstract class ReleaseDataTests : IAsyncLifetime
 {
-    readonly UpgradedCluster _cluster = new(StoredKinds.All);
+    readonly UpgradedCluster _cluster;
     readonly StoredContents _contents;
 
-    protected ReleaseDataTests(string release) => _contents = ReleaseData.Extract<StoredContents>(release, "three", _cluster.Folder);
+    protected ReleaseDataTests(string release, uint level)
+    {
+        _cluster = new(level, StoredKinds.All);
+        _contents = ReleaseData.Extract<StoredContents>(release, "three", _cluster.Folder);
+    }
 
     BackupFolder Archive => new(Path.Combine(_cluster.Folder, "archive"));
 
@@ -26,15 +30,17 @@ public abstract class ReleaseDataTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
-    [Fact]
-    public async Task Data_directories_open_with_every_item_and_the_archive_continues()
+    [Theory]
+    [InlineData(null)]
+    [LostNodeData]
+    public async Task Data_directories_open_with_every_item_and_the_archive_continues(string? lostUnder)
     {
         await _cluster.StartAsync(_contents.Due, _contents.Members, options =>
         {
             options.Roles = options.Name == _contents.Members[^1] ? [StoredRendererGrain.Role] : [];
             options.BackupTo = Archive.ToString();
             options.BackupInterval = TimeSpan.FromSeconds(1);
-        });
+        }, lostUnder);
         await using var client = await _cluster.ConnectAsync();
 
         await CheckItemsAsync(client);

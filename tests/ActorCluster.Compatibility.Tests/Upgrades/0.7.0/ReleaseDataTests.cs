@@ -11,7 +11,7 @@ public sealed class ReleaseDataTests : IAsyncLifetime
 {
     static readonly string[] Identities = [.. StoredContents.Rounds.SelectMany(StoredContents.IdentitiesOf)];
 
-    readonly UpgradedCluster _cluster = new(() => StoredKinds.Of(new WorkingMail())
+    readonly UpgradedCluster _cluster = new(level: 10, () => StoredKinds.Of(new WorkingMail())
         .Add<BillingLedgerGrain>(StoredKinds.Undeployed)
         .AddWorkflows(() => new StoredTrip()));
 
@@ -20,15 +20,17 @@ public sealed class ReleaseDataTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Theory]
-    [InlineData(StoredContents.Planned, StatePlace.Disk)]
-    [InlineData(StoredContents.Divided, StatePlace.Disk)]
-    [InlineData(StoredContents.Divided, StatePlace.Memory)]
-    public async Task Data_directories_that_stopped_during_a_split_open_with_every_item_and_finish_it(string name, StatePlace place)
+    [InlineData(StoredContents.Planned, StatePlace.Disk, null)]
+    [InlineData(StoredContents.Divided, StatePlace.Disk, null)]
+    [InlineData(StoredContents.Divided, StatePlace.Memory, null)]
+    [LostNodeData(StoredContents.Divided, StatePlace.Disk)]
+    public async Task Data_directories_that_stopped_during_a_split_open_with_every_item_and_finish_it(
+        string name, StatePlace place, string? lostUnder)
     {
         var contents = Extract(name);
         var files = new DirectoryInfo(_cluster.Folder).GetFiles("*.sst", SearchOption.AllDirectories);
         Assert.Equal(["grains", "keys", "tables"], files.Select(file => file.Directory!.Name).Distinct().Order());
-        await _cluster.StartAsync(contents.Due, contents.Members, options => (options.GrainsOn, options.KeysOn) = (place, place));
+        await _cluster.StartAsync(contents.Due, contents.Members, options => (options.GrainsOn, options.KeysOn) = (place, place), lostUnder);
         await using var client = await _cluster.ConnectAsync();
 
         await UntilAsync(() => client.Admin.PartitionsAsync(), map => map.Partitions_ is [{ UnderWay: "" }, { UnderWay: "" }]);

@@ -1,0 +1,101 @@
+using ActorCluster.Cli.Tests.Inputs;
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Membership;
+using ActorCluster.Web.Admin;
+
+namespace ActorCluster.Cli.Tests;
+
+/// <summary>A cluster of three, of which n3 reports a level that is too low, serves no data until an operator has removed n3.</summary>
+public sealed class UpgradeGateTests : IAsyncLifetime
+{
+    const string Problem = "these members are too old: n3";
+    const string Remedy = "actorctl remove n3 --reason TEXT";
+
+    readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-gate-").FullName;
+    readonly string[] _addresses = Ports.TakeAddresses(3);
+    ClusterNode[] _nodes = [];
+
+    CommandLine Ctl => new(_addresses[0]);
+
+    public async Task InitializeAsync()
+    {
+        _nodes = [Create(0, Capabilities.Current), Create(1, Capabilities.Current), Create(2, Capabilities.Oldest - 1)];
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
+        await Task.WhenAll(_nodes.Select(node => node.Membership.Joined)).WaitAsync(WaitTimeout);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    [Fact]
+    public async Task Every_report_names_the_old_member_and_its_removal_opens_the_gate()
+    {
+        var node = _nodes[0];
+        AssertNamesRemedyOnce(string.Join('\n', await UntilAsync(() => Task.FromResult(node.Warnings), warnings => warnings.Any(IsOfGate))));
+        var health = new NodeHealth(node.Name, new NodeOperations(node)).Report();
+        Assert.Contains(health.Reasons, IsOfGate);
+        AssertNamesRemedyOnce(string.Join('\n', [.. health.Reasons, .. health.Broken, .. health.Warnings]));
+        foreach (var command in new[] { "status", "doctor" })
+        {
+            var result = await Ctl.RunAsync(command, "--json");
+            Assert.Equal(ActorCtl.NotWell, result.Code);
+            AssertNamesRemedyOnce(result.Output);
+        }
+
+        await AssertServesNoDataAsync(node);
+
+        await _nodes[2].StopAsync();
+        await UntilAsync(() => Ctl.RunAsync("remove", "n3", "--reason", "lost"), result => result.Code == ActorCtl.Done);
+
+        await Task.WhenAll(_nodes[..2].Select(survivor => survivor.Joined)).WaitAsync(WaitTimeout);
+        await UntilAsync(() => Ctl.RunAsync("kv", "put", "key", "value"), result => result.Code == ActorCtl.Done);
+        await UntilAsync(() => node.Partitions().Partitions_.All(partition => partition.ReplicaNames.Order().SequenceEqual(["n1", "n2"])));
+        await UntilAsync(() => !node.Warnings.Any(IsOfGate));
+        Assert.Equal(MemberState.Removed, node.Membership.Current.FindCalled("n3")!.State);
+    }
+
+    static bool IsOfGate(string text) => text.Contains(Problem, StringComparison.Ordinal);
+
+    static void AssertNamesRemedyOnce(string text) => Assert.True(text.Split(Problem).Length == 2 && text.Split(Remedy).Length == 2, text);
+
+    async Task AssertServesNoDataAsync(ClusterNode node)
+    {
+        var failure = (await node.Kv.ExecuteAsync("key", new KvRequest { Put = new KvPut { Key = "key" } }, Soon)).Failure;
+        Assert.Equal(OutcomeKind.NotExecuted, failure.Outcome);
+        AssertNamesRemedyOnce(failure.Message);
+        (await Ctl.RunAsync("kv", "put", "key", "value")).FailedWith(ActorCtl.Failed, Problem);
+        (await Ctl.RunAsync("token", "create", "shop", "--role", "reader")).FailedWith(ActorCtl.Failed, Problem);
+
+        // A client keeps trying until its timeout, and a busy machine may not have responded by then.
+        await UntilAsync(
+            () => Assert.ThrowsAsync<NotExecutedException>(
+                () => ActorClusterClient.ConnectAsync([_addresses[0]], new() { RequestTimeout = TimeSpan.FromMilliseconds(500) })),
+            rejection => IsOfGate(rejection.Message));
+
+        Assert.DoesNotContain(_nodes, each => each.Joined.IsCompleted);
+        Assert.All(_nodes, each => Assert.Equal(GroupId.Coordinator, Assert.Single(each.Groups).Id));
+    }
+
+    ClusterNode Create(int number, uint level)
+    {
+        var options = new ActorClusterOptions
+        {
+            Name = $"n{number + 1}",
+            Listen = _addresses[number],
+            Seeds = [.. _addresses],
+            Expect = _addresses.Length,
+            DataDirectory = Path.Combine(_directory, $"n{number + 1}"),
+            Partitions = 2,
+            Removal = "manual",
+        };
+        options.Membership = options.Membership with { Capability = level };
+        return new ClusterNode(options, new());
+    }
+}
