@@ -63,8 +63,6 @@ sealed class FitnessMonitor(NodeLinks links, Func<MembershipSnapshot> members, F
     {
         var ping = new LinkMessage { Membership = new MembershipMessage { Ping = new Ping() } };
         var response = await links.AskAsync(peer.Address, ping, LinkMeter.Rounds * CheckEvery, CancellationToken.None).ConfigureAwait(false);
-
-        // An older node rejects the ping, which also completes the round trip.
         if (response.Outcome != LinkOutcome.Answered) return;
         lock (_gate) _fitness.Links.Responded(peer.Uid, sentAtMs, _clock.NowMs);
     }

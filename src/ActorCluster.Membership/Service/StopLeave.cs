@@ -5,7 +5,7 @@ namespace ActorCluster.Membership.Actors;
 
 /// <summary>
 /// The leave that a node begins because its process stops. It ends with that process: a node that is started again is meant to stay, so it cancels
-/// the leave. The node records the leave in its own data directory, which also works while a coordinator of an earlier release leads.
+/// the leave. The node records the leave in its own data directory.
 /// </summary>
 sealed class StopLeave(MembershipService service, NodeIdentityStore store, TimeProvider time) : IDisposable
 {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Links.Access;
 using ActorCluster.Membership;
+using ActorCluster.Membership.Compatibility;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using Google.Protobuf;
@@ -22,7 +23,7 @@ static class AccessDecisions
     static readonly TimeSpan LongestLife = TimeSpan.FromDays(3650);
     static readonly TimeSpan DuplicateWindow = TimeSpan.FromHours(1);
 
-    /// <summary>Applies a command. Below the level that has the role of applications, the result is that of earlier releases.</summary>
+    /// <summary>Applies a command. The cluster's level matters only for the replay of an old log (see <see cref="ReplayRules"/>).</summary>
     public static (AccessState State, Failure? Failure) Apply(AccessState state, AccessCommand command, uint level = Capabilities.Current)
     {
         if (command.Noted is { } noted) return (Note(state, noted), null);
@@ -123,7 +124,7 @@ static class AccessDecisions
                 CultureInfo.InvariantCulture,
                 $"name is \"{Printable.Of(token.Name)}\": give 1 to {ActorClusterOptionsValidator.MaxNameLength} of A-Z a-z 0-9 . _ -"));
         if (!IsKnown(token.Role, level))
-            return Wrong($"role is none of reader, writer{(level >= Capabilities.ApplicationNodes ? ", application" : "")} and operator");
+            return Wrong($"role is none of reader, writer{(ReplayRules.KnowsApplicationRole(level) ? ", application" : "")} and operator");
         if (token.Role == AccessRole.Application && (token.Requests > 0 || token.Limits is { Keys.Count: > 0 } or { Tables.Count: > 0 }))
             return Wrong("an application can be limited only to the kinds that it hosts, and not by keys, tables or a rate");
         var limits = token.Limits is null ? [] : token.Limits.Keys.Concat(token.Limits.Tables).Concat(token.Limits.Kinds).ToList();
@@ -151,7 +152,7 @@ static class AccessDecisions
             : Wrong(string.Create(CultureInfo.InvariantCulture, $"a time is longer than {LongestLife.TotalDays:0} days"));
 
     static bool IsKnown(AccessRole role, uint level) => role is AccessRole.Reader or AccessRole.Writer or AccessRole.Operator
-        || (role == AccessRole.Application && level >= Capabilities.ApplicationNodes);
+        || (role == AccessRole.Application && ReplayRules.KnowsApplicationRole(level));
 
     static string TextOf(Token? token, uint level)
     {

@@ -18,11 +18,7 @@ sealed class ArchivePart : ICoordinatorPart
     public ArchiveState? Archive { get; private set; }
 
     /// <summary>A new cluster may replace one that has lost its disks, so it is closed until it has looked at its location.</summary>
-    public void Formed(FormedCluster cluster)
-    {
-        var hasBackup = cluster.Members.All(node => node is { HasBackup: true, Capability: >= Capabilities.ExactRestores });
-        Archive = hasBackup ? new ArchiveState { IsClosed = true } : null;
-    }
+    public void Formed(FormedCluster cluster) => Archive = cluster.Members.All(node => node.HasBackup) ? new ArchiveState { IsClosed = true } : null;
 
     public PartResult Apply(ByteString command, CommittedView view)
     {

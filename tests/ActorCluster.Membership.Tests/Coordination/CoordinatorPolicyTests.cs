@@ -84,6 +84,7 @@ public class CoordinatorPolicyTests
         Decide(0);
         Assert.Empty(Decide(100_000));
         Assert.Empty(Join(Node(9, address: "n3:4050")).Replaces);
+        _coordinator.Decide(c => c.Renew = Assert.Single(Decide(100_001, isForced: true)).Renew);
         Assert.Equal([2UL, 3UL], Decide(100_001, isForced: true).Select(c => c.Remove.Uid));
         Assert.Equal(
             [3UL],
@@ -97,7 +98,7 @@ public class CoordinatorPolicyTests
     [Fact]
     public void AfterForcedRecovery_MemberWithLostDecisions_GetsTheWholeView()
     {
-        foreach (var uid in new ulong[] { 1, 2, 3, 4 }) _coordinator.Decide(c => c.Join = new JoinDecision { Node = Able(uid, 2) });
+        foreach (var uid in new ulong[] { 1, 2, 3, 4 }) _coordinator.Decide(c => c.Join = new JoinDecision { Node = Node(uid, 2) });
         var lost = Coordinator(1, 2, 3);
         while (lost.View.View < _coordinator.View.View) lost.Decide(c => c.Join = new JoinDecision { Node = Node(100 + lost.View.View) });
         lost.Decide(c => c.Join = new JoinDecision { Node = Node(200) });
@@ -108,14 +109,12 @@ public class CoordinatorPolicyTests
         Assert.NotNull(renew.Renew);
         Assert.True(_coordinator.Decide(c => c.Renew = renew.Renew).Changed);
         Assert.DoesNotContain(Decide(1, isForced: true), c => c.Renew is not null);
-        _coordinator.Decide(c => c.Join = new JoinDecision { Node = Able(5, 1) });
+        _coordinator.Decide(c => c.Join = new JoinDecision { Node = Node(5) });
 
         Assert.Equal(DeltaStatus.Applied, table.ApplyDelta(CommittedViews.DeltaSince(_coordinator.View, table.View)));
         Assert.Equal(CommittedViews.Hash(_coordinator.View), table.ViewHash);
         Assert.Null(table.Find(Uid(200)));
         Assert.False(CommittedViews.DeltaSince(_coordinator.View, _coordinator.View.View - 1).Full); // Deltas work normally from here on.
-
-        static NodeInfo Able(ulong uid, ulong incarnation) => new(Node(uid, incarnation)) { Capability = Capabilities.Renewal };
     }
 
     [Fact]

@@ -25,9 +25,17 @@ public class OrderedLeaveTests
     }
 
     [Fact]
-    public void Below_level_6_the_state_is_the_same_as_in_replicas_that_do_not_know_the_cause_of_a_leave()
+    public void A_log_of_release_0_3_replays_with_the_cause_of_a_leave()
     {
-        var (upgraded, released) = (CoordinatorAt(Capabilities.Leases), CoordinatorAt(Capabilities.Leases));
+        var coordinator = CoordinatorAt(level: 6);
+        coordinator.Decide(c => c.Leave = new LeaveDecision { Uid = 2 });
+        Assert.True(coordinator.View.Members.Single(m => m.Node.Uid == 2).LeaveIsOrdered);
+    }
+
+    [Fact]
+    public void A_log_of_release_0_2_replays_to_the_state_of_its_replicas_which_did_not_know_the_cause_of_a_leave()
+    {
+        var (upgraded, released) = (CoordinatorAt(level: 5), CoordinatorAt(level: 5));
         foreach (var (forStop, stay) in new[] { (true, false), (false, false), (true, true), (false, false), (true, true) })
         {
             upgraded.Decide(c => c.Leave = new LeaveDecision { Uid = 2, ForStop = forStop, Stay = stay });

@@ -79,7 +79,7 @@ public sealed class CoordinatorPolicy(CoordinatorPolicyOptions? options = null)
     {
         _heldBack.Clear();
         if (view.View == 0) return [];
-        if (group.IsForced && view.Capability >= Capabilities.Renewal && view.PrunedView < (_renewedFrom ??= view.View))
+        if (group.IsForced && view.PrunedView < (_renewedFrom ??= view.View))
             // Renew first, so that no other decision reuses a view number that was already issued.
             return [new CoordinatorCommand { ClusterId = view.ClusterId, Renew = new RenewDecision() }];
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Membership.Compatibility;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Membership;
@@ -158,7 +159,7 @@ public sealed class CoordinatorStateMachine : IStateMachine
         if (leave.Stay) return leave.ForStop && record.LeaveIsOrdered ? Unchanged() : Stay(record);
 
         // An operator's command also takes over a leave that a stop began, so that the next start no longer cancels it.
-        var isOrdered = !leave.ForStop && View.Capability >= Capabilities.OrderedLeaves;
+        var isOrdered = !leave.ForStop && ReplayRules.RecordsOrderedLeaves(View.Capability);
         if (record.State == MemberState.Removed || (record.State == MemberState.Leaving && (record.LeaveIsOrdered || !isOrdered))) return Unchanged();
 
         if (record.State == MemberState.Up && !_records.Values.Any(r => r.State == MemberState.Up && r != record))

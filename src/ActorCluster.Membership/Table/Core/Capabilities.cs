@@ -18,9 +18,6 @@ public static class Capabilities
     /// <summary>The lowest level at which this build serves data. Below it, a node runs only membership and its admin endpoints.</summary>
     public const uint Oldest = 10;
 
-    /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
-    public const uint Renewal = 2;
-
     /// <summary>The level that introduced the effects of grain turns (<c>GrainCommand.effects</c>) and channel sessions.</summary>
     public const uint Effects = 3;
 
@@ -50,9 +47,6 @@ public static class Capabilities
 
     /// <summary>The level that introduced the repair of grains and their time to live.</summary>
     public const uint Repair = 6;
-
-    /// <summary>The level from which the coordinator records whether an operator ordered a leave.</summary>
-    internal const uint OrderedLeaves = 6;
 
     /// <summary>The level that introduced the export and import of grains.</summary>
     public const uint GrainTransfer = 6;
