@@ -23,6 +23,7 @@ using ActorCluster.Space;
 using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore.Actors;
 using Proto;
+using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 
 namespace ActorCluster;
 
@@ -91,6 +92,8 @@ sealed class KeyspaceHost(
     /// <summary>Gets the node's view of the partitions and their leaders.</summary>
     public KeyspaceState State => _runtime.State;
 
+    NodeWarnings Warnings => member.Warnings!;
+
     CoordinatorLeader Coordinator => field ??= new(member.Membership, member.Links, setup.Time);
 
     NewGroupPreparation NewGroups => field ??= new(State, member.Links, () => member.Raft!, options.RequestTimeout / 2, setup.Time);
@@ -107,51 +110,16 @@ sealed class KeyspaceHost(
     /// <summary>Starts opening this node's replicas as the partition map assigns them.</summary>
     public void Start(ActorSystem system)
     {
-        system.EventStream.Subscribe<HostActorFailed>(failed => Fail(failed.Error));
-        var lookup = _runtime.Lookup;
-        system.EventStream.Subscribe<NodeQuarantined>(node => lookup.Quarantine(node.Address, node.Reason, TimeSpan.FromMilliseconds(node.ForMs)));
-        system.EventStream.Subscribe<QuarantineEnded>(node => lookup.EndQuarantine(node.Address, node.Why));
-        State.Clock = Clock;
-        Clock.Serve();
-        _runtime.Start(system, member.Links, Replicas(), ReportSettled);
-        new TableService(State, options, member.Links.Deadlines) { CommitTimes = new CommitTimes(Tables) }.Serve(member.Links.Handlers);
-        Map.Serve();
-        NewGroups.Serve();
-        builds.Serve();
-        _chores = TableMaintenanceActor.Spawn(
-            system,
-            new TableMaintenanceActor.Services(State, Clock, member.Links.Deadlines, options.RequestTimeout, setup.Time));
         _system = system;
-        _transactions = new TransactionKeeper(State, new TransactionEnds(Tables, _runtime.Caller), options, member.Links.Deadlines, setup.Time, Fail)
-        {
-            Grains = _runtime.LockKeeper,
-        };
-        _transactions.Start();
-        _splits = new SplitPlanner(State, Map, options, member.Links.Deadlines, setup.Time);
-        _splits.Start();
-        Loads.Start();
-        _reclaimer = new SpaceReclaimer(member.Raft!, State, rows, setup.Time);
-        _memory = new MemoryWatch(options.Memory, rows.MostRecentBytes, member.Raft!, State, setup.Time);
-        member.Warnings!.Watch(
-            PartitionConditions.Full(Sizes, options.MaxPartitionBytes),
-            PartitionConditions.NearlyFull(Sizes, options.MaxPartitionBytes, options.Memory.State),
-            PartitionConditions.MemoryFull(options.Memory.State),
-            PartitionConditions.RestoreAbandoned(State),
-            PartitionConditions.DisklessMajority(State));
-        member.Warnings.Watch(_runtime.Conditions);
-        member.Warnings.Watch(
-            DeliveryConditions.Of(() => _runtime.LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));
-        member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
-        member.Warnings.Watch(Clock.Conditions);
-        member.Warnings.Watch(_runtime.Deployment.Start(system), _runtime.Deployment.ContestedKinds, _runtime.Applications!.Condition);
+        Subscribe(system.EventStream);
+        StartServices(system);
+        StartMaintenance(system);
+        WatchPartitions();
+        WatchGrains(system);
+
+        // Replicas open with the first snapshot, so everything that they use has started by now.
         member.Membership.Changed += _runtime.Update;
-        var placement = system.Root.SpawnNamed(Props.FromProducer(() => new PlacementActor(PlacementServices())), PlacementActor.ActorName);
-        _placement = placement;
-        var settled = LinkMessage.ContentOneofCase.ReplicasSettled;
-        member.Links.Handlers.Take(settled, (_, message) => system.Root.Send(placement, message.ReplicasSettled));
-        member.Links.Handlers.Take(LinkMessage.ContentOneofCase.PartitionLoads, (_, message) => system.Root.Send(placement, message.PartitionLoads));
-        member.Links.Handlers.Answer(LinkMessage.ContentOneofCase.AskLoads, (_, question) => AskLoadsAsync(system, placement, question));
-        member.Links.Handlers.Take(LinkMessage.ContentOneofCase.NodeSpace, (_, message) => system.Root.Send(placement, message.NodeSpace));
+        StartPlacement(system);
         WatchSpace();
     }
 
@@ -164,16 +132,82 @@ sealed class KeyspaceHost(
         return report;
     }
 
+    void Subscribe(EventStream events)
+    {
+        var lookup = _runtime.Lookup;
+        events.Subscribe<HostActorFailed>(failed => Fail(failed.Error));
+        events.Subscribe<NodeQuarantined>(node => lookup.Quarantine(node.Address, node.Reason, TimeSpan.FromMilliseconds(node.ForMs)));
+        events.Subscribe<QuarantineEnded>(node => lookup.EndQuarantine(node.Address, node.Why));
+    }
+
+    /// <summary>Starts responding to the requests of clients and other nodes.</summary>
+    void StartServices(ActorSystem system)
+    {
+        State.Clock = Clock;
+        Clock.Serve();
+        _runtime.Start(system, member.Links, Replicas(), ReportSettled);
+        new TableService(State, options, member.Links.Deadlines) { CommitTimes = new CommitTimes(Tables) }.Serve(member.Links.Handlers);
+        Map.Serve();
+        NewGroups.Serve();
+        builds.Serve();
+    }
+
+    /// <summary>Starts the periodic work on the local replicas.</summary>
+    void StartMaintenance(ActorSystem system)
+    {
+        var deadlines = member.Links.Deadlines;
+        _chores = TableMaintenanceActor.Spawn(system, new(State, Clock, deadlines, options.RequestTimeout, setup.Time));
+        _transactions = new TransactionKeeper(State, new TransactionEnds(Tables, _runtime.Caller), options, deadlines, setup.Time, Fail)
+        {
+            Grains = _runtime.LockKeeper,
+        };
+        _transactions.Start();
+        _splits = new SplitPlanner(State, Map, options, deadlines, setup.Time);
+        _splits.Start();
+        Loads.Start();
+        _reclaimer = new SpaceReclaimer(member.Raft!, State, rows, setup.Time);
+        _memory = new MemoryWatch(options.Memory, rows.MostRecentBytes, member.Raft!, State, setup.Time);
+    }
+
+    /// <summary>Starts the placement actor, and passes it the reports and the requests of other nodes.</summary>
+    void StartPlacement(ActorSystem system)
+    {
+        var placement = system.Root.SpawnNamed(Props.FromProducer(() => new PlacementActor(PlacementServices())), PlacementActor.ActorName);
+        _placement = placement;
+        var handlers = member.Links.Handlers;
+        handlers.Take(Content.ReplicasSettled, (_, message) => system.Root.Send(placement, message.ReplicasSettled));
+        handlers.Take(Content.PartitionLoads, (_, message) => system.Root.Send(placement, message.PartitionLoads));
+        handlers.Answer(Content.AskLoads, (_, question) => AskLoadsAsync(system, placement, question));
+        handlers.Take(Content.NodeSpace, (_, message) => system.Root.Send(placement, message.NodeSpace));
+    }
+
+    void WatchPartitions() => Warnings.Watch(
+        PartitionConditions.Full(Sizes, options.MaxPartitionBytes),
+        PartitionConditions.NearlyFull(Sizes, options.MaxPartitionBytes, options.Memory.State),
+        PartitionConditions.MemoryFull(options.Memory.State),
+        PartitionConditions.RestoreAbandoned(State),
+        PartitionConditions.DisklessMajority(State));
+
+    void WatchGrains(ActorSystem system)
+    {
+        Warnings.Watch(_runtime.Conditions);
+        Warnings.Watch(DeliveryConditions.Of(() => _runtime.LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));
+        Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
+        Warnings.Watch(Clock.Conditions);
+        var unserved = _runtime.Deployment.Start(system);
+        Warnings.Watch(unserved, _runtime.Deployment.ContestedKinds, _runtime.Applications!.Condition);
+    }
+
     void WatchSpace()
     {
         _space = new SpaceMonitor(
             name, State, member.Links, options, rows, () => dataDirectory is null ? null : setup.FreeDiskBytes(dataDirectory), setup.Time);
         var splits = new SplitConditions(
             () => State.Replicas.Where(r => r.Group.Status.Role == RaftRole.Leader).Select(r => (r.Partition.Id, r.DataBytes)), options);
-        member.Warnings!.Watch(_space.DiskNearlyFull, splits.Large, splits.Ending(() => State.Map?.Partitions.Count ?? 0));
-        member.Warnings.Watch(_spaceBook.Conditions);
-        member.Warnings.Watch(RowConditions.Many(() => State.Replicas.Sum(replica => replica.ResidentRows)));
-        member.Warnings.Watch(new NodeCondition("connections_nearly_full", member.Links.Connections.Check));
+        Warnings.Watch(_space.DiskNearlyFull, splits.Large, splits.Ending(() => State.Map?.Partitions.Count ?? 0));
+        Warnings.Watch(_spaceBook.Conditions);
+        Warnings.Watch(RowConditions.Many(() => State.Replicas.Sum(replica => replica.ResidentRows)));
+        Warnings.Watch(new NodeCondition("connections_nearly_full", member.Links.Connections.Check));
     }
 
     async ValueTask<LinkMessage> AskLoadsAsync(ActorSystem system, PID placement, LinkMessage question)
