@@ -20,15 +20,11 @@ public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
     [LongFact("ROLLOUTS")]
     public Task A_0_7_cluster_on_disk_upgrades_during_splits() => UpgradeAsync("0.7.0", capability: 10);
 
-    /// <summary>That release copies the upper half of a split, and this build links the parent's files.</summary>
-    [LongFact("ROLLOUTS")]
-    public Task A_0_6_cluster_on_disk_upgrades_during_splits() => UpgradeAsync("0.6.0", capability: 9);
-
     async Task UpgradeAsync(string releaseVersion, uint capability)
     {
         var release = await Checkout.BuildReleaseAsync(releaseVersion);
-        var compiled = await release.CompileAsync(version: 1, Folder("compiled"));
-        var (released, upgraded) = (release.Install(compiled, Folder("released")), Checkout.Current.Install(compiled, Folder("upgraded")));
+        var released = release.Install(await release.CompileAsync(version: 1, Folder("compiled-by-release")), Folder("released"));
+        var upgraded = Checkout.Current.Install(await Checkout.Current.CompileAsync(version: 1, Folder("compiled")), Folder("upgraded"));
         string[] settings = ["--ActorCluster:GrainsOn=disk", "--ActorCluster:KeysOn=disk", "--ActorCluster:ReplicaCheckInterval=2s"];
         await using var cluster = new ApplicationCluster(Folder("data"), output, settings) { OperationsPerStep = 100 };
         await cluster.StartAsync(released);

@@ -1,4 +1,3 @@
-using ActorCluster.Compatibility.Tests.Fixture;
 using ActorCluster.Processes.Tests.Fixture;
 using Xunit.Abstractions;
 
@@ -28,28 +27,8 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     public async Task C9_A_replaced_leader_serves_no_stale_read()
     {
         using var cluster = await ProcessCluster.StartAsync(_network, Hosts, partitions: Hosts, OptionsOf);
-        await ReplaceSleepingLeaderAsync(cluster, sleepsWhileReading: true);
-        await RunMixedLoadAsync(cluster, stage: 0);
-    }
-
-    [NetworkFact(isLong: true)]
-    public async Task C10_No_stage_of_an_upgrade_from_0_4_serves_a_stale_read()
-    {
-        var release = await Checkout.BuildReleaseAsync("0.4.0");
-        var dll = Path.Combine(release.Root, "src", "ActorCluster.Node", "bin", release.Configuration, "net10.0", "ActorCluster.Node.dll");
-        using var cluster = await ProcessCluster.StartAsync(_network, Hosts, partitions: Hosts, OptionsOf, nodeDll: dll);
-        for (var upgraded = 1; upgraded <= Hosts; upgraded++)
-        {
-            var node = cluster.Nodes[upgraded - 1];
-            Assert.Equal(0, await cluster.StopAsync(node));
-            node.Move(node.Settings with { NodeDll = null });
-            await cluster.RestartAsync(node);
-            output.WriteLine($"{node.Name} is upgraded.");
-
-            // A node of the release gives no support, so reads wake a group until a majority is upgraded.
-            await ReplaceSleepingLeaderAsync(cluster, sleepsWhileReading: upgraded > Hosts / 2);
-            await RunMixedLoadAsync(cluster, stage: upgraded);
-        }
+        await ReplaceSleepingLeaderAsync(cluster);
+        await RunMixedLoadAsync(cluster);
     }
 
     public void Dispose() => _network.Dispose();
@@ -61,7 +40,7 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     static string[] OptionsOf(int host) => ["--leader-balance-after", "100ms", "--election-ticks-min", host == 0 ? "20" : "10"];
 
     /// <summary>Replaces the first node as the leader of a sleeping group with each fault, writes through its successor, and reads at it.</summary>
-    async Task ReplaceSleepingLeaderAsync(ProcessCluster cluster, bool sleepsWhileReading)
+    async Task ReplaceSleepingLeaderAsync(ProcessCluster cluster)
     {
         var (leader, other) = (cluster.Nodes[0], cluster.Nodes[1]);
         var group = await FindGroupAsync(cluster, leader);
@@ -72,7 +51,7 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
             var readsInSleep = 0;
             await cluster.EventuallyAsync(async () =>
             {
-                var served = !sleepsWhileReading || await ReadAsync("before the fault", HttpNode.DefaultDeadlineMs);
+                var served = await ReadAsync("before the fault", HttpNode.DefaultDeadlineMs);
                 var replicas = await Task.WhenAll(cluster.Nodes.Select(node => ReplicaAsync(node, group)));
                 readsInSleep = served && replicas.All(r => r is { Asleep: true } && r.LeaderName == leader.Name) ? readsInSleep + 1 : 0;
                 return readsInSleep >= 3 ? null : $"{group} does not sleep with {leader.Name} as its leader: {string.Join("; ", replicas.ToList())}";
@@ -103,15 +82,15 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
         }
     }
 
-    /// <summary>Injects each fault at another node under load. The assignment rotates with the stage.</summary>
-    async Task RunMixedLoadAsync(ProcessCluster cluster, int stage)
+    /// <summary>Injects each fault at another node under load.</summary>
+    async Task RunMixedLoadAsync(ProcessCluster cluster)
     {
-        await using var load = await Load.StartAsync(cluster, $"stage{stage}", ShortDeadlineMs, readsCounters: true);
+        await using var load = await Load.StartAsync(cluster, "mixed", ShortDeadlineMs, readsCounters: true);
         foreach (var fault in Enum.GetValues<Fault>())
         {
             await cluster.BalanceLeadersAsync();
             await load.MakesProgressAsync(20, ProcessCluster.Patience);
-            await InjectAsync(cluster, fault, host: (stage + (int)fault) % Hosts);
+            await InjectAsync(cluster, fault, host: (int)fault);
             await load.MakesProgressAsync(20, ProcessCluster.Patience);
             _network.Heal();
             await cluster.RestoreAsync();

@@ -47,9 +47,9 @@ sealed record Checkout(string Root, string Configuration)
             }
         }
 
-        // The standalone node does not include workflows, and releases before 0.4.0 have none.
+        // The standalone node does not include workflows.
         var workflows = new FileInfo(Path.Combine(OutputOf("Workflows"), "ActorCluster.Workflows.dll"));
-        if (workflows.Exists) workflows.CopyTo(Path.Combine(folder, workflows.Name));
+        workflows.CopyTo(Path.Combine(folder, workflows.Name));
         return Path.Combine(folder, "Application.dll");
     }
 

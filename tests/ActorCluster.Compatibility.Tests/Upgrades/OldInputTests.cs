@@ -1,14 +1,10 @@
-using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Testing.Http;
 using ActorCluster.Workflows;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Tests.Upgrades;
 
-/// <summary>The JSON and the settings that release 0.4.0 accepted are still accepted.</summary>
+/// <summary>A caller may send JSON without a constructor parameter that a later version of the application has added.</summary>
 public sealed class OldInputTests
 {
     const string Partial = """{"Sku":"book","Count":2}""";
@@ -38,25 +34,6 @@ public sealed class OldInputTests
 
         Task PostAsync(string path, string json, string reply) =>
             http.CallAsync($"POST /v1/{path}", json).ReturnsAsync(isStrict ? 400 : 200, isStrict ? "IsGift is missing" : reply);
-    }
-
-    [Fact]
-    public async Task A_node_and_a_client_read_a_duration_with_one_colon_as_hours_and_minutes_and_log_that()
-    {
-        var address = Ports.TakeAddress();
-        var settings = new ConfigurationBuilder()
-            .AddCommandLine(["Node:GrainIdle=00:30", "Node:GracePeriod=00:30:00", $"Client:Seeds={address}", "Client:RequestTimeout=0:02"])
-            .Build();
-        await using var app = TestApplication.Of(
-            services => services.AddActorCluster(settings.GetSection("Node")).AddActorClusterClient(settings.GetSection("Client")),
-            node => (node.Listen, node.Seeds) = (address, [address]));
-        await app.StartAsync();
-
-        Assert.Equal(TimeSpan.FromMinutes(30), app.Host.Services.GetRequiredService<IOptions<ActorClusterOptions>>().Value.GrainIdle);
-        Assert.Collection(
-            app.Log.Select(entry => entry.Text).Where(text => text.Contains("is read as", StringComparison.Ordinal)).Order(StringComparer.Ordinal),
-            text => Assert.StartsWith("GrainIdle is \"00:30\", which is read as hours and minutes: 30 minutes.", text),
-            text => Assert.StartsWith("RequestTimeout is \"0:02\", which is read as hours and minutes: 2 minutes.", text));
     }
 }
 

@@ -3,7 +3,7 @@ using ActorCluster.Testing.Checkouts;
 
 namespace Application;
 
-/// <summary>The operations of version 4, mixed with checkouts. Those are stable, because a node of 0.5.0 recognizes only identical calls.</summary>
+/// <summary>The operations of version 4, mixed with stable checkouts.</summary>
 static class Workload
 {
     public static (string Method, Func<Task<Receipt>> Run) Choose(IGrainCaller grains, long operation)
