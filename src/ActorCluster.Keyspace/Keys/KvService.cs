@@ -75,7 +75,7 @@ public sealed class KvService(KeyspaceState state, KeyspaceOptions options, Dead
         return reply;
     }
 
-    /// <summary>The code <c>Conflict</c> lets actorctl tell a node that waits for an upgrade from one that has not joined.</summary>
+    /// <summary>The code <c>Conflict</c> lets actorctl distinguish a node that waits for an upgrade from one that has not joined.</summary>
     LinkMessage RoutesOrGate() => state.GateFailure(ErrorCode.Conflict) is { } gate ? new() { Failure = gate } : new() { Routes = Routes() };
 
     Routes Routes()

@@ -22,7 +22,7 @@ sealed class UpgradedCluster(uint level, Func<GrainKinds> kinds) : IAsyncDisposa
     /// <param name="now">The time at which the clocks begin.</param>
     /// <param name="names">The names of the members.</param>
     /// <param name="configure">Adjusts the options of each node.</param>
-    /// <param name="lostUnder">The removal policy under which the first member is lost for good, or null to start all members.</param>
+    /// <param name="lostUnder">The removal policy under which the first member is permanently lost, or null to start all members.</param>
     public async Task StartAsync(DateTimeOffset now, string[] names, Action<ActorClusterOptions> configure, string? lostUnder = null)
     {
         _time = new ShiftedTime(now);
