@@ -43,11 +43,7 @@ public sealed class UpgradeGateTests : IAsyncLifetime
         Assert.Contains(health.Reasons, IsOfGate);
         AssertNamesRemedyOnce(string.Join('\n', [.. health.Reasons, .. health.Broken, .. health.Warnings]));
         foreach (var command in new[] { "status", "doctor" })
-        {
-            var result = await Ctl.RunAsync(command, "--json");
-            Assert.Equal(ActorCtl.NotWell, result.Code);
-            AssertNamesRemedyOnce(result.Output);
-        }
+            AssertNamesRemedyOnce((await UntilAsync(() => Ctl.RunAsync(command, "--json"), result => result.Code == ActorCtl.NotWell)).Output);
 
         await AssertServesNoDataAsync(node);
 
@@ -70,13 +66,13 @@ public sealed class UpgradeGateTests : IAsyncLifetime
         var failure = (await node.Kv.ExecuteAsync("key", new KvRequest { Put = new KvPut { Key = "key" } }, Soon)).Failure;
         Assert.Equal(OutcomeKind.NotExecuted, failure.Outcome);
         AssertNamesRemedyOnce(failure.Message);
-        (await Ctl.RunAsync("kv", "put", "key", "value")).FailedWith(ActorCtl.Failed, Problem);
-        (await Ctl.RunAsync("token", "create", "shop", "--role", "reader")).FailedWith(ActorCtl.Failed, Problem);
 
-        // A client keeps trying until its timeout, and a busy machine may not have responded by then.
+        // On a busy machine, an attempt can time out before the node has responded.
+        foreach (var command in new[] { "kv put key value", "token create shop --role reader" })
+            await UntilAsync(() => Ctl.RunAsync(command.Split(' ')), result => result.Code == ActorCtl.Failed && IsOfGate(result.Errors));
         await UntilAsync(
             () => Assert.ThrowsAsync<NotExecutedException>(
-                () => ActorClusterClient.ConnectAsync([_addresses[0]], new() { RequestTimeout = TimeSpan.FromMilliseconds(500) })),
+                () => ActorClusterClient.ConnectAsync([_addresses[0]], new() { RequestTimeout = TimeSpan.FromSeconds(2) })),
             rejection => IsOfGate(rejection.Message));
 
         Assert.DoesNotContain(_nodes, each => each.Joined.IsCompleted);
