@@ -79,7 +79,8 @@ sealed class ClientLeaders : ILeaders
     /// <exception cref="NotExecutedException">No node responded in time. The message gives the result for each node.</exception>
     public async Task ConnectAsync(CancellationToken ct)
     {
-        if ((await FindAsync("", ct)).Failure is { } failure && !IsAcceptedGate(failure)) throw new NotExecutedException(failure.Code, failure.Message);
+        if ((await FindAsync("", ct)).Failure is { } failure && !IsAcceptedGate(failure))
+            throw new NotExecutedException(failure.Code, failure.Message);
     }
 
     /// <summary>
