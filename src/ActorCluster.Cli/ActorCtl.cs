@@ -175,8 +175,8 @@ public sealed class ActorCtl
     /// <summary>Gets the streams from which values are read, and to which they are written, as raw bytes.</summary>
     public (Func<Stream> Input, Func<Stream> Output) Bytes { get; init; } = (System.Console.OpenStandardInput, System.Console.OpenStandardOutput);
 
-    /// <summary>Gets the reader that supplies the lines of <c>actorctl shell</c>.</summary>
-    public TextReader Input { get; init; } = System.Console.In;
+    /// <summary>Gets the reader of the lines that a user types, or null if standard input is a file or a pipe.</summary>
+    public TextReader? Input { get; init; }
 
     /// <summary>Gets a value that indicates whether the output is read by a user rather than by a program.</summary>
     public bool IsForPeople { get; init; } = !System.Console.IsOutputRedirected;
@@ -311,8 +311,13 @@ public sealed class ActorCtl
             await _errors.WriteLineAsync(e.Message);
             return WrongUsage;
         }
+        catch (DecoderFallbackException e)
+        {
+            await _errors.WriteLineAsync($"The input cannot be decoded; save it as UTF-8. {e.Message}");
+            return Failed;
+        }
         catch (Exception e) when (e is BackupException or WriteRefusedException or FormatException or KeyNotFoundException or IOException
-            or UnauthorizedAccessException
+            or UnauthorizedAccessException or InvalidDataException
             or ArgumentException or System.ComponentModel.Win32Exception)
         {
             await _errors.WriteLineAsync(Printable.Of(e.Message));

@@ -15,15 +15,4 @@ static class ArgumentText
     public static int IndexOfInvalid(string[] args) => Array.FindIndex(args, argument =>
         Utf8.FromUtf16(argument, new byte[Encoding.UTF8.GetMaxByteCount(argument.Length)], out _, out _, replaceInvalidSequences: false)
             != OperationStatus.Done);
-
-    /// <summary>
-    /// Returns whether the runtime has replaced invalid bytes in the arguments of this process with U+FFFD. Only Linux exposes the original bytes,
-    /// so on other Unix systems every U+FFFD counts as a replacement.
-    /// </summary>
-    public static bool WereBytesReplaced(string[] args)
-    {
-        const string original = "/proc/self/cmdline";
-        if (OperatingSystem.IsWindows() || !args.Any(argument => argument.Contains('\ufffd', StringComparison.Ordinal))) return false;
-        return !File.Exists(original) || !Utf8.IsValid(File.ReadAllBytes(original));
-    }
 }

@@ -4,15 +4,8 @@ using ActorCluster.Cli;
 using Microsoft.Extensions.Logging.Abstractions;
 using Spectre.Console;
 
-if (ArgumentText.WereBytesReplaced(args))
-{
-    Console.Error.WriteLine("An argument is not valid UTF-8. To store other bytes, pass - as the value and write them to standard input.");
-    return ActorCtl.WrongUsage;
-}
-
 // Files and pipes use UTF-8. The console's code page would replace the characters that it lacks with question marks.
 if (Console.IsOutputRedirected) Console.SetOut(new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false)) { AutoFlush = true });
-if (Console.IsInputRedirected) Console.SetIn(new StreamReader(Console.OpenStandardInput(), Encoding.UTF8));
 
 using var stop = new CancellationTokenSource();
 Console.CancelKeyPress += (_, e) =>
@@ -37,6 +30,7 @@ var terminal = Console.IsErrorRedirected
 var ctl = new ActorCtl(Console.Out, Console.Error, OpenConsole(), Environment.GetEnvironmentVariable)
 {
     ErrorConsole = terminal,
+    Input = Console.IsInputRedirected ? null : Console.In,
     CanPrompt = terminal is not null && !Console.IsInputRedirected,
     // If the data itself goes through the terminal, a progress bar would overwrite it.
     ProgressConsole = Console.IsInputRedirected || Console.IsOutputRedirected ? terminal : null,

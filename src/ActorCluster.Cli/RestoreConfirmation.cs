@@ -27,7 +27,7 @@ static class RestoreConfirmation
 
         await ctl.Errors.WriteAsync("Type 'yes' to continue: ");
         // A read from the console blocks and ignores cancellation.
-        var reply = await Task.Run(ctl.Input.ReadLine, ct).WaitAsync(ct);
+        var reply = await Task.Run(ctl.Input!.ReadLine, ct).WaitAsync(ct);
         if (string.Equals(reply?.Trim(), "yes", StringComparison.OrdinalIgnoreCase)) return true;
         await ctl.Errors.WriteLineAsync("Nothing was restored.");
         return false;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using ActorCluster.Tables.Calls;
 
 namespace ActorCluster.Cli;
 
@@ -25,10 +26,11 @@ sealed class ShellCommand
     {
         string[] common = [.. parsed.Tokens.Where(token => token.Type != TokenType.Command).Select(token => token.Value)];
         var last = ActorCtl.Done;
+        var input = _ctl.Input ?? ImportText.ReaderOf(await ImportText.DecodeAsync(_ctl.OpenInput(), null, ct));
         while (!ct.IsCancellationRequested)
         {
             if (_ctl.IsForPeople) await _ctl.Output.WriteAsync(Prompt);
-            var line = (await _ctl.Input.ReadLineAsync(ct))?.Trim(ShellWords.Separators);
+            var line = (await input.ReadLineAsync(ct))?.Trim(ShellWords.Separators);
             if (line is null or "exit" or "quit") break;
             if (line is "" or ['#', ..]) continue;
             if (line == Name) await _ctl.Errors.WriteLineAsync("already in the shell; type exit to leave it");
@@ -42,8 +44,6 @@ sealed class ShellCommand
     {
         try
         {
-            if (line.Contains('\ufffd', StringComparison.Ordinal))
-                throw new FormatException("The line is not valid UTF-8, or it contains the replacement character U+FFFD.");
             _ctl.IsInShell = true;
             return await _ctl.RunAsync([.. common, .. ShellWords.Of(line)], ct);
         }

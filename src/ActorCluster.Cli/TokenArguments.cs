@@ -20,10 +20,10 @@ sealed class TokenArguments(Func<string, string?> environment)
     public string? Of(ParseResult parsed)
     {
         var text = parsed.GetValue(File) is { } path ? ReadFile(path) : environment(Variable);
-        // A shell's $(cat FILE) keeps the byte order mark of the file.
-        if (text?.TrimStart('\ufeff').Trim() is not { Length: > 0 } token) return null;
+        if (text?.Trim() is not { Length: > 0 } token) return null;
         return token.AsSpan().ContainsAnyExceptInRange(' ', '~')
-            ? throw new FormatException("The token contains characters that are not printable ASCII. Save it as one line of UTF-8.")
+            ? throw new FormatException(
+                "The token contains characters that are not printable ASCII. Save it as one line of UTF-8, and pass the file with --token-file.")
             : token;
     }
 

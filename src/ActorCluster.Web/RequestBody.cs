@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using ActorCluster.Protocol;
 using Google.Protobuf;
@@ -8,13 +9,19 @@ namespace ActorCluster.Web;
 /// <summary>Reads a value from a request body, and rejects an oversized one before reading all of it.</summary>
 static class RequestBody
 {
+    /// <summary>Works like <see cref="ReadBytesAsync"/> for JSON that the node parses, which may begin with a byte order mark.</summary>
+    public static ValueTask<(ByteString Value, Failure? Problem)> ReadJsonAsync(
+        HttpContext http, MemoryShare share, CancellationToken ct, bool mayBeEmpty = false) => ReadAsync(http, share, mayBeEmpty, isText: true, ct);
+
     /// <summary>Returns the value or a failure. The value's size is reserved in <paramref name="share"/>, and the caller must release it.</summary>
     /// <param name="http">The request.</param>
     /// <param name="share">The memory budget for request bodies.</param>
     /// <param name="ct">The request's deadline.</param>
-    /// <param name="mayBeEmpty">Whether an empty body is valid, even if the content type is JSON.</param>
-    public static async ValueTask<(ByteString Value, Failure? Problem)> ReadAsync(
-        HttpContext http, MemoryShare share, CancellationToken ct, bool mayBeEmpty = false)
+    public static ValueTask<(ByteString Value, Failure? Problem)> ReadBytesAsync(HttpContext http, MemoryShare share, CancellationToken ct) =>
+        ReadAsync(http, share, mayBeEmpty: false, isText: false, ct);
+
+    static async ValueTask<(ByteString Value, Failure? Problem)> ReadAsync(
+        HttpContext http, MemoryShare share, bool mayBeEmpty, bool isText, CancellationToken ct)
     {
         var length = http.Request.ContentLength;
         if (length > Limits.MaxValueBytes) return (ByteString.Empty, TooLarge());
@@ -45,6 +52,7 @@ static class RequestBody
                 {
                     var value = buffer.ToArray();
                     reader.AdvanceTo(buffer.End);
+                    if (isText && value.AsSpan().StartsWith(Encoding.UTF8.Preamble)) value = value[Encoding.UTF8.Preamble.Length..];
                     var result = mayBeEmpty && value.Length == 0 ? (ByteString.Empty, null) : Check(http, value);
                     taken -= result.Value.Length; // the caller releases the value's share
                     return result;

@@ -83,6 +83,20 @@ public sealed class TransferTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("""{"Item":{"pk":""")]
+    [InlineData("[1, 2]")]
+    [InlineData("\0")]
+    public async Task A_malformed_line_costs_no_other_item(string line)
+    {
+        var bucket = SharedNode.NewName();
+        const string item = """{"Item":{"pk":{"S":"a"}}}""";
+        _buckets.Put(bucket, "a", string.Join('\n', item, line + new string(' ', 100_000), item, item));
+        var import = await EndOfAsync("Import", await ImportAsync(SharedNode.NewName(), bucket, "", "NONE", "pk"));
+        Assert.Equal((3, 1), (import.GetProperty("ImportedItemCount").GetInt32(), import.GetProperty("ErrorCount").GetInt32()));
+        Assert.Contains("a, line 2: ", import.GetProperty("FailureMessage").GetString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(0, "COMPLETED")]
     [InlineData(8, "FAILED")]
     public async Task A_gzip_file_with_UTF16_is_imported_unless_it_is_truncated(int missingBytes, string status)

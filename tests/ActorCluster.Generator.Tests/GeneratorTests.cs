@@ -32,9 +32,9 @@ public class GeneratorTests
     }
 
     [Fact]
-    public void Windows_line_ends_and_byte_order_marks_move_no_line()
+    public void Windows_line_ends_move_no_line()
     {
-        var problem = Assert.Single(Run(Descriptor(streams: true), "\uFEFF" + Shop.ReplaceLineEndings("\r\n")).Diagnostics);
+        var problem = Assert.Single(Run(Descriptor(streams: true), Shop.ReplaceLineEndings("\r\n")).Diagnostics);
         Assert.Equal(6, problem.Location.GetLineSpan().StartLinePosition.Line);
     }
 

@@ -61,10 +61,12 @@ public sealed class ConfigurationInputTests : IDisposable
         Assert.Contains(settings.Warnings, warning => warning.Contains("hours and minutes: 30 minutes", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void A_file_that_is_not_Unicode_is_rejected()
+    [Theory]
+    [InlineData("")]
+    [InlineData("\u00ef\u00bb\u00bf")]
+    public void A_file_that_is_not_Unicode_is_rejected(string mark)
     {
-        var problems = Read("""{"ActorCluster":{"IssuerRoleClaim":"rôle"}}""", Encoding.Latin1).Problems;
+        var problems = Read(mark + """{"ActorCluster":{"IssuerRoleClaim":"rôle"}}""", Encoding.Latin1).Problems;
         Assert.Contains("UTF-8", Assert.Single(problems), StringComparison.Ordinal);
     }
 

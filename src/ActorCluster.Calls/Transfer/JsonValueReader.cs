@@ -12,7 +12,11 @@ sealed class JsonValueReader(Stream source, Stream? copy = null)
     int _start, _end;
     long _nextLine = 1;
     byte _previous;
-    bool _hasEnded, _isInArray;
+    bool _hasEnded, _isInArray, _skipsLine;
+    Exception? _damage;
+
+    /// <summary>Gets the kind of the objects.</summary>
+    public JsonLineFormat Format { get; init; } = JsonLineFormat.Grains;
 
     /// <summary>Gets the line on which the last object, or the last error, began.</summary>
     public long Line { get; private set; }
@@ -26,7 +30,7 @@ sealed class JsonValueReader(Stream source, Stream? copy = null)
     ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
 
     /// <summary>Returns the next object, which is valid until the next call, or no bytes at the end.</summary>
-    /// <exception cref="FormatException">The text is malformed, and nothing more can be read.</exception>
+    /// <exception cref="FormatException">The text is malformed, and nothing more can be read without <see cref="SkipLine"/>.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(CancellationToken ct)
     {
         while (true)
@@ -48,8 +52,18 @@ sealed class JsonValueReader(Stream source, Stream? copy = null)
         }
     }
 
+    /// <summary>Makes the next read continue after the line on which an error began.</summary>
+    public void SkipLine() => (_skipsLine, _isInArray) = (true, false);
+
     void SkipSeparators()
     {
+        if (_skipsLine)
+        {
+            var end = Unread.IndexOfAny("\r\n"u8);
+            _skipsLine = end < 0;
+            Advance(_skipsLine ? Unread.Length : end);
+        }
+
         while (Unread is [var next, ..])
         {
             // Concatenated files have a byte order mark on any line.
@@ -66,7 +80,7 @@ sealed class JsonValueReader(Stream source, Stream? copy = null)
     int Measure()
     {
         if (Encoding.UTF8.Preamble.StartsWith(Unread)) return 0;
-        if (Unread[0] != '{') throw new FormatException("""expected a JSON object, such as {"identity":"alice","state":{}}""");
+        if (Unread[0] != '{') throw new FormatException($"expected a JSON object, such as {Format.Example}");
         var json = new Utf8JsonReader(Unread, isFinalBlock: false, new JsonReaderState(new() { MaxDepth = JsonLineText.LineOptions.MaxDepth }));
         try
         {
@@ -94,21 +108,29 @@ sealed class JsonValueReader(Stream source, Stream? copy = null)
     /// <summary>Fills the whole buffer, so that a long object is parsed only once for each doubling of the buffer.</summary>
     async ValueTask FillAsync(CancellationToken ct)
     {
+        if (_damage is not null)
+        {
+            (_start, _hasEnded) = (_end, true);
+            var advice = _damage is DecoderFallbackException ? "; save it as UTF-8" : "";
+            throw new FormatException($"the input cannot be decoded on this line or soon after it{advice}: {_damage.Message}", _damage);
+        }
+
         Unread.CopyTo(_buffer);
         (_start, _end) = (0, _end - _start);
-        if (_end >= TransferLimits.LineBytes)
-            throw new FormatException($"the line is longer than {TransferLimits.LineBytes} bytes; divide its collections into parts");
+        if (_end >= Format.MaxBytes) throw new FormatException($"the line is longer than {Format.MaxBytes} bytes; {Format.SizeAdvice}");
         if (_end == _buffer.Length) Array.Resize(ref _buffer, 2 * _end);
-        var free = _buffer.AsMemory(_end);
         try
         {
-            var count = await source.ReadAtLeastAsync(free, free.Length, throwOnEndOfStream: false, ct).ConfigureAwait(false);
-            if (copy is not null) await copy.WriteAsync(free[..count], ct).ConfigureAwait(false);
-            (_end, _hasEnded) = (_end + count, count < free.Length);
+            while (_end < _buffer.Length && !_hasEnded)
+            {
+                var count = await source.ReadAsync(_buffer.AsMemory(_end), ct).ConfigureAwait(false);
+                if (copy is not null) await copy.WriteAsync(_buffer.AsMemory(_end, count), ct).ConfigureAwait(false);
+                (_end, _hasEnded) = (_end + count, count == 0);
+            }
         }
         catch (Exception e) when (e is InvalidDataException or DecoderFallbackException)
         {
-            throw new FormatException($"the input cannot be decoded on this line or soon after it: {e.Message}", e);
+            _damage = e; // The objects before it are returned first.
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.Json;
 using ActorCluster.Cli.Queries;
 using ActorCluster.Cli.Rendering;
@@ -60,7 +61,7 @@ sealed class GrainCommands
 
     async Task<int> CallAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        if (await _ctl.ReadValueAsync(parsed.GetRequiredValue(_message), ct) is not { } message) return ActorCtl.Failed;
+        var message = Encoding.UTF8.GetBytes(await TextInput.ReadArgumentAsync(_ctl, parsed.GetRequiredValue(_message), ct));
         var names = new[] { _kind, _identity, _method }.Select(argument => Uri.EscapeDataString(parsed.GetRequiredValue(argument)));
         var path = $"{GrainsPath(parsed)}/{string.Join('/', names)}";
         return Show(parsed, await _ctl.HttpOf(client, parsed).SendAsync(path, message, parsed.GetValue(_key), ct));

@@ -21,7 +21,9 @@ sealed class CsvColumns
             throw new FormatException($"the column '{repeated}' occurs more than once in the header");
         var listed = string.Join(", ", _names.Take(MaxListedColumns).Select(name => $"'{name}'"));
         if (AttributesOf(table.Key).FirstOrDefault(key => !names.Contains(key.Name)) is { } missing)
-            throw new FormatException($"the first row must be a CSV header with the key column '{missing.Name}', but its columns are {listed}");
+            throw new FormatException(
+                $"the first row must be a CSV header with the key column '{missing.Name}', but its columns are {listed}; "
+                + "if the delimiter is wrong, name it in a line above the header, such as sep=;");
         if (options.Types.Keys.FirstOrDefault(name => !names.Contains(name)) is { } unknown)
             throw new FormatException($"--type names the column '{unknown}', but the columns are {listed}");
 
@@ -38,6 +40,7 @@ sealed class CsvColumns
     {
         if (_names.Skip(cells.Length).Any(name => name.Length > 0) || cells.Skip(_names.Length).Any(cell => cell.Length > 0))
             throw new FormatException($"the row has {cells.Length} cell(s), but the header has {_names.Length}");
+        if (cells[0].StartsWith('\ufeff')) throw new FormatException("the row begins another file; import concatenated files separately");
         if (_names.Length > 1 && cells.Select(NameOf).SequenceEqual(_names, StringComparer.Ordinal))
             throw new FormatException("the row repeats the header; import concatenated files separately");
         var attributes = new List<KeyValuePair<string, AttributeValue>>();
@@ -51,7 +54,7 @@ sealed class CsvColumns
         return Items.Of(attributes);
     }
 
-    static string NameOf(string cell) => cell.TrimStart('\ufeff').Trim();
+    static string NameOf(string cell) => cell.Trim();
 
     static IEnumerable<KeyAttribute> AttributesOf(TableKey key) => key.Partition.Concat(key.Sort);
 }

@@ -17,11 +17,8 @@ static class CsvRows
 {
     const int MaxCellChars = 1024 * 1024;
 
-    /// <summary>A noncharacter that replaces invalid bytes, so that the error can name their line.</summary>
-    const string Undecodable = "\uffff";
-
-    static readonly string[] Delimiters = [",", ";", "\t", "|"];
-    static readonly Encoding Utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback(Undecodable));
+    /// <summary>The comma is last and loses a tie, because it is the most likely one to occur in the name of a column.</summary>
+    static readonly string[] Delimiters = ["\t", ";", "|", ","];
 
     /// <param name="text">The file in UTF-8.</param>
     /// <param name="sample">The beginning of the file.</param>
@@ -32,8 +29,8 @@ static class CsvRows
     {
         // Excel reads the delimiter from a first line such as "sep=;".
         var declared = sample is ['s', 'e', 'p', '=', var named, '\r' or '\n', ..] ? named.ToString() : null;
-        var delimiter = declared ?? DetectDelimiter(sample, table.Key.Partition[0].Name);
-        using var parser = new CsvParser(new StreamReader(text, Utf8, detectEncodingFromByteOrderMarks: false), ConfigurationOf(delimiter));
+        var delimiter = declared ?? DelimiterOf(sample);
+        using var parser = new CsvParser(ImportText.ReaderOf(text), ConfigurationOf(delimiter));
         if (declared is not null) await parser.ReadAsync();
         CsvColumns? columns = null;
         while (true)
@@ -45,8 +42,6 @@ static class CsvRows
                 if (!await parser.ReadAsync()) yield break;
                 var cells = parser.Record ?? [];
                 if (cells.All(string.IsNullOrWhiteSpace)) continue;
-                if (cells.Any(cell => cell.Contains(Undecodable, StringComparison.Ordinal)))
-                    throw new FormatException("the text is not valid UTF-8; name its encoding, such as --encoding windows-1252");
                 if (columns is null) columns = new CsvColumns(cells, table, options, delimiter);
                 else item = columns.ItemOf(cells);
             }
@@ -54,26 +49,21 @@ static class CsvRows
             {
                 throw new FormatException($"line {line}: {ReasonOf(e)}", e);
             }
+            catch (DecoderFallbackException e)
+            {
+                // The reader decodes ahead of the parser.
+                throw new FormatException($"line {line} or a later one cannot be decoded: {e.Message}", e);
+            }
 
             if (item is not null) yield return new ImportRow(line, item);
         }
     }
 
-    /// <summary>Returns the delimiter that makes the key a column of the header, or else the one that yields the most columns.</summary>
-    static string DetectDelimiter(string sample, string key) => Delimiters
-        .Select(delimiter => (Delimiter: delimiter, Header: HeaderOf(sample, delimiter)))
-        .MaxBy(candidate => (candidate.Header.Any(name => name.Trim() == key), candidate.Header.Length))
-        .Delimiter;
-
-    static string[] HeaderOf(string sample, string delimiter)
+    /// <summary>Only the header counts. Given all lines, CsvHelper chooses the comma if each has one, as with decimal commas.</summary>
+    static string DelimiterOf(string sample)
     {
-        using var parser = new CsvParser(new StringReader(sample), ConfigurationOf(delimiter) with { BadDataFound = null });
-        while (parser.Read())
-        {
-            if (parser.Record is { } cells && !cells.All(cell => cell.AsSpan().Trim(" ,;\t|").IsEmpty)) return cells;
-        }
-
-        return [];
+        var header = sample.Split('\r', '\n').FirstOrDefault(line => !string.IsNullOrWhiteSpace(line), "");
+        return ConfigurationFunctions.GetDelimiter(new(header, ConfigurationOf(",") with { DetectDelimiterValues = Delimiters }));
     }
 
     static CsvConfiguration ConfigurationOf(string delimiter) =>

@@ -91,6 +91,8 @@ sealed class ImportCommand
         catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException or TableCallException)
         {
             await _ctl.Errors.WriteLineAsync(Printable.Of(files[done] == "-" ? e.Message : $"{files[done]}: {e.Message}"));
+            if (e.GetBaseException() is DecoderFallbackException)
+                await _ctl.Errors.WriteLineAsync("Name the encoding of the input, such as --encoding windows-1252 or --encoding utf-16.");
             if (done > 0) await _ctl.Errors.WriteLineAsync($"The {total} item(s) of the {done} earlier file(s) were imported.");
             return ActorCtl.Failed;
         }
@@ -118,7 +120,7 @@ sealed class ImportCommand
         try
         {
             var (start, text) = await ImportText.PeekAsync(await ImportText.OpenAsync(file, encoding, ct), SampleBytes, ct);
-            return (Encoding.UTF8.GetString(start).TrimStart('\ufeff'), text);
+            return (Encoding.UTF8.GetString(start), text);
         }
         catch (Exception e) when (e is InvalidDataException or DecoderFallbackException)
         {

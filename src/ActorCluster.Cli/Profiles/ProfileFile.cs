@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.Json;
 using ActorCluster.Cli.Rendering;
+using ActorCluster.Tables.Calls;
 
 namespace ActorCluster.Cli.Profiles;
 
@@ -29,7 +31,8 @@ sealed class ProfileFile(string path)
         if (!File.Exists(path)) return [];
         try
         {
-            var found = JsonSerializer.Deserialize<SortedDictionary<string, Dictionary<string, string>>>(File.ReadAllText(path), Strict) ?? [];
+            var json = File.ReadAllText(path, ImportText.Utf8);
+            var found = JsonSerializer.Deserialize<SortedDictionary<string, Dictionary<string, string>>>(json, Strict) ?? [];
             foreach (var (name, settings) in found)
             {
                 if (settings is null || settings.Values.Any(value => value is null))
@@ -40,6 +43,10 @@ sealed class ProfileFile(string path)
             }
 
             return [.. found.Select(p => new Profile(p.Key, p.Value))];
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw new ArgumentException($"{path} cannot be decoded; save it as UTF-8. {e.Message}", e);
         }
         catch (JsonException e)
         {

@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using System.Text;
-using System.Text.Unicode;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
 using ActorCluster.Membership;
@@ -71,10 +69,8 @@ sealed class RepairCommands(ActorCtl ctl)
 
     async Task<int> ReplaceAsync(Target grain, ParseResult parsed, CancellationToken ct)
     {
-        if (await ctl.ReadValueAsync(parsed.GetRequiredValue(_state), ct) is not { } json) return ActorCtl.Failed;
-        if (!Utf8.IsValid(json)) throw new FormatException("The state is not valid UTF-8. Save the file as UTF-8.");
-        var result = await grain.Repair.ReplaceStateAsync(
-            grain.Kind, grain.Identity, Encoding.UTF8.GetString(json), VersionOf(parsed), parsed.GetValue(_allowUnknown), ct);
+        var json = await TextInput.ReadArgumentAsync(ctl, parsed.GetRequiredValue(_state), ct);
+        var result = await grain.Repair.ReplaceStateAsync(grain.Kind, grain.Identity, json, VersionOf(parsed), parsed.GetValue(_allowUnknown), ct);
         return Report(parsed, result, $"Replaced the state of {grain}. Its version is {result.Version}.");
     }
 

@@ -16,7 +16,7 @@ static class OtherCluster
         if (isConfirmed || request.IsDryRun || !ctl.CanPrompt) return true;
         await ctl.Errors.WriteAsync("Type 'yes' to continue: ");
         // A read from the console blocks and ignores cancellation.
-        var reply = await Task.Run(ctl.Input.ReadLine, ct).WaitAsync(ct);
+        var reply = await Task.Run(ctl.Input!.ReadLine, ct).WaitAsync(ct);
         if (string.Equals(reply?.Trim(), "yes", StringComparison.OrdinalIgnoreCase)) return true;
         await ctl.Errors.WriteLineAsync("Nothing was rewound.");
         return false;

@@ -49,14 +49,6 @@ sealed class GrainImportCommand
 
     static async Task<Stream> DecodeAsync(Stream file, CancellationToken ct)
     {
-        if (file.CanSeek)
-        {
-            // A file that is already UTF-8 is read twice, and needs no temporary copy.
-            var isUtf8 = (file.ReadByte(), file.ReadByte()) is ('{' or '[', not 0) or (0xef, 0xbb);
-            file.Position = 0;
-            if (isUtf8) return file;
-        }
-
         try
         {
             return await ImportText.OpenAsync(file, null, ct);

@@ -1,15 +1,11 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json;
-using ActorCluster.Protocol;
-using ActorCluster.Tables.Calls;
 
 namespace ActorCluster.Cli.Workflows;
 
 /// <summary>Reads one JSON value from an argument, a file or standard input.</summary>
 sealed class JsonInput(ActorCtl ctl)
 {
-    static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
     static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 512 };
 
     readonly Argument<string?> _json =
@@ -38,7 +34,7 @@ sealed class JsonInput(ActorCtl ctl)
         var source = file switch { null => "The argument", "-" => "Standard input", _ => $"'{file}'" };
         try
         {
-            var json = file is null ? argument ?? "{}" : await ReadFileAsync(file, source, ct);
+            var json = file is null ? argument ?? "{}" : await TextInput.ReadFileAsync(ctl, file, ct);
             return JsonElement.Parse(json, Strict).GetRawText();
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
@@ -46,18 +42,5 @@ sealed class JsonInput(ActorCtl ctl)
             var hint = file is null ? " Put a string in double quotes, and use --file for a file." : "";
             throw new FormatException($"{source} is not valid JSON: {e.Message}{hint}", e);
         }
-        catch (Exception e) when (e is DecoderFallbackException or InvalidDataException)
-        {
-            throw new FormatException($"{source} cannot be decoded; save it as UTF-8. {e.Message}", e);
-        }
-    }
-
-    async Task<string> ReadFileAsync(string path, string source, CancellationToken ct)
-    {
-        if (Directory.Exists(path)) throw new IOException($"{source} is a directory; specify a file.");
-        await using var file = path == "-" ? ctl.OpenInput() : File.OpenRead(path);
-        var (bytes, _) = await ImportText.PeekAsync(await ImportText.OpenAsync(file, null, ct), Limits.MaxValueBytes + 1, ct);
-        if (bytes.Length > Limits.MaxValueBytes) throw new FormatException($"{source} is longer than the limit of {Limits.MaxValueBytes} bytes.");
-        return StrictUtf8.GetString(bytes).TrimStart('\ufeff');
     }
 }

@@ -1,6 +1,5 @@
-using System.Buffers;
 using System.Text;
-using System.Text.Json;
+using ActorCluster.Calls.Transfer;
 using ActorCluster.DynamoDb.Tasks;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
@@ -42,60 +41,53 @@ sealed class ImportReader(DynamoDbService service, TableTask task, string bucket
 
     async Task<FileRead> ReadAsync(string file, Stream from, CancellationToken ct)
     {
-        var (loader, read, number) = (new ItemLoader(service.Tables, FindAsync), default(FileRead) with { FirstWrong = "" }, 0L);
+        var (loader, read) = (new ItemLoader(service.Tables, FindAsync), default(FileRead) with { FirstWrong = "" });
         try
         {
             await using var text = await ImportText.DecodeAsync(from, null, ct);
-            await foreach (var line in ItemLines.ReadAsync(text, ct))
+            var values = new JsonValueReader(text) { Format = ItemLines.Format };
+            while (await NextAsync(values, await loader.TableAsync(ct), ct) is var (item, wrong))
             {
-                number++;
-                read = read with { Bytes = read.Bytes + (ulong)line.Length + 1 };
-                var (rest, table) = (line, await loader.TableAsync(ct));
-                while (TryTake(table, ref rest, out var item, out var wrong))
+                if (item is null) Refuse(values.Line, wrong);
+                else
                 {
-                    if (item is null) Refuse(wrong);
-                    else
-                    {
-                        read = read with { Items = read.Items + 1 };
-                        await loader.AddAsync(item, ct);
-                    }
+                    read = read with { Items = read.Items + 1 };
+                    await loader.AddAsync(item, ct);
                 }
             }
+
+            read = read with { Bytes = (ulong)values.Offset };
         }
         catch (Exception e) when (e is InvalidDataException or FormatException or DecoderFallbackException)
         {
-            Refuse(e.Message); // the compression does not match the request, or a line is too long
+            Refuse(1, e.Message); // The compression does not match the request, or the file is not text.
         }
 
         await loader.CompleteAsync(ct);
         return read;
 
-        void Refuse(string why) => read = read with
+        void Refuse(long line, string why) => read = read with
         {
             Wrong = read.Wrong + 1,
-            FirstWrong = read.FirstWrong.Length > 0 ? read.FirstWrong : $"{file}, line {number}: {why}",
+            FirstWrong = read.FirstWrong.Length > 0 ? read.FirstWrong : $"{file}, line {line}: {why}",
         };
     }
 
-    /// <returns>False if the line has no more values.</returns>
-    static bool TryTake(TableDefinition table, ref ReadOnlySequence<byte> line, out Item? item, out string wrong)
+    /// <summary>Returns the next item or the reason why it is invalid, or null at the end of the file.</summary>
+    static async ValueTask<(Item? Item, string Wrong)?> NextAsync(JsonValueReader values, TableDefinition table, CancellationToken ct)
     {
-        (item, wrong) = (null, "");
+        ReadOnlyMemory<byte> json = default;
         try
         {
-            if (!ItemLines.TryTakeValue(ref line, out var value)) return false;
-            item = ItemLines.ReadItem(table, value);
+            json = await values.ReadAsync(ct);
+            return json.IsEmpty ? null : (ItemLines.ReadItem(table, json.Span), "");
         }
         catch (FormatException e)
         {
-            wrong = e.Message;
+            // After a syntax error, the start of the next value on that line is unknown.
+            if (json.IsEmpty) values.SkipLine();
+            return (null, e.Message);
         }
-        catch (JsonException e)
-        {
-            (line, wrong) = (default, e.Message); // skips the rest of the line, because the start of the next value is unknown
-        }
-
-        return true;
     }
 
     async Task<TableDefinition> FindAsync(CancellationToken ct) =>

@@ -30,7 +30,7 @@ static class ContractFile
         List<Entry> open = [Entry.Root()];
         foreach (var line in text.Lines)
         {
-            var content = line.ToString().Split('#')[0].TrimStart('\uFEFF').Trim();
+            var content = line.ToString().Split('#')[0].Trim();
             var location = Location.Create(path, line.Span, text.Lines.GetLinePositionSpan(line.Span));
             if (content.Length == 0 || Add(content, location, open) is not { } error) continue;
             report(Diagnostic.Create(ContractRules.Invalid, location, $"Line {line.LineNumber + 1} of {Name} {error}"));

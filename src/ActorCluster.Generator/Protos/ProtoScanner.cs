@@ -27,7 +27,7 @@ sealed class ProtoScanner(string text)
         while (_position < text.Length)
         {
             var c = text[_position];
-            if (char.IsWhiteSpace(c) || c == '\uFEFF') Skip(1);
+            if (char.IsWhiteSpace(c)) Skip(1);
             else if (c == '/' && IsNext('/')) TakeComment(text.IndexOf('\n', _position), 0);
             else if (c == '/' && IsNext('*')) TakeComment(text.IndexOf("*/", _position + 2, StringComparison.Ordinal), 2);
             else

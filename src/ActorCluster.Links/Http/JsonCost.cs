@@ -22,7 +22,7 @@ public static class JsonCost
     {
         if (json.Length <= SmallBytes) return 0;
         var cost = (long)Copies * json.Length;
-        var reader = new Utf8JsonReader(json.StartsWith("\uFEFF"u8) ? json[3..] : json, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
         try
         {
             while (reader.Read()) cost += bytesPerToken;

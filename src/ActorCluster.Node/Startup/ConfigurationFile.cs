@@ -16,8 +16,9 @@ static class ConfigurationFile
         try
         {
             if (path is null && !File.Exists(name)) return new ConfigurationBuilder().Build();
-            // The JSON provider would replace invalid bytes silently.
-            using var json = new MemoryStream(Encoding.UTF8.GetBytes(File.ReadAllText(name, new UTF8Encoding(false, throwOnInvalidBytes: true))));
+            // The JSON provider would replace invalid bytes silently. So would a reader that finds a mark which its encoding lacks.
+            var strict = new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
+            using var json = new MemoryStream(Encoding.UTF8.GetBytes(File.ReadAllText(name, strict)));
             var file = new ConfigurationBuilder().AddJsonStream(json).Build();
             problems.AddRange(Check(file, isExplicit: path is not null).Select(problem => $"{name}: {problem}"));
             return file;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Calls.Transfer;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Json;
@@ -41,7 +42,7 @@ public sealed class TableTransfer(TableCaller tables)
     }
 
     /// <summary>
-    /// Imports lines of JSON in UTF-8, UTF-16 or UTF-32, optionally compressed with gzip. Each item replaces the item with the same key.
+    /// Imports lines of JSON in UTF-8 or with a byte order mark, optionally compressed with gzip. Each item replaces the item with the same key.
     /// </summary>
     /// <inheritdoc cref="ImportRowsAsync" path="/*[self::returns or self::exception]"/>
     public Task<long> ImportAsync(string table, Stream from, CancellationToken ct) => ImportRowsAsync(table, _ => ReadLinesAsync(from, ct), ct);
@@ -103,30 +104,21 @@ public sealed class TableTransfer(TableCaller tables)
     /// <exception cref="FormatException">A line is invalid. The message names it.</exception>
     public static async IAsyncEnumerable<ImportRow> ReadLinesAsync(Stream from, [EnumeratorCancellation] CancellationToken ct)
     {
-        await using var text = await ImportText.OpenAsync(from, null, ct);
-        var number = 0L;
-        await foreach (var line in ItemLines.ReadAsync(text, ct))
-        {
-            var rest = line;
-            for (number++; TryTake(ref rest, number) is { } item;) yield return new ImportRow(number, item);
-        }
+        var text = await ImportText.OpenAsync(from, null, ct);
+        await using var owned = text == from ? null : text;
+        var values = new JsonValueReader(text) { Format = ItemLines.Format };
+        while (await NextAsync(values, ct) is { } item) yield return new ImportRow(values.Line, item);
     }
 
-    static Item? TryTake(ref ReadOnlySequence<byte> line, long number)
+    static async ValueTask<Item?> NextAsync(JsonValueReader values, CancellationToken ct)
     {
         try
         {
-            return ItemLines.TryTakeValue(ref line, out var value) ? ItemLines.Unwrap(value) : null;
+            return await values.ReadAsync(ct) is { IsEmpty: false } json ? ItemLines.Unwrap(json.Span) : null;
         }
         catch (FormatException e)
         {
-            throw new FormatException($"line {number}: {e.Message}", e);
-        }
-        catch (JsonException e)
-        {
-            // The parser sees one line at a time, so the position in its message would mislead.
-            var reason = e.Message.Split(" LineNumber:")[0];
-            throw new FormatException($"line {number}: invalid JSON; expected one complete item on each line: {reason}", e);
+            throw new FormatException($"line {values.Line}: {e.Message}", e);
         }
     }
 }

@@ -57,7 +57,7 @@ sealed class GrainsHandler(IKvOperations node, IAdminQueries admin, Deadlines de
         var held = 0;
         try
         {
-            var (body, problem) = await RequestBody.ReadAsync(http, bodies, deadline, mayBeEmpty: true);
+            var (body, problem) = await RequestBody.ReadJsonAsync(http, bodies, deadline, mayBeEmpty: true);
             held = body.Length;
             problem ??= JsonCheck.Check(body.Span, "the body") ?? TopicRights.Refusal(caller, names[0], names[2], body, isProtobuf: false);
             if (problem is not null)

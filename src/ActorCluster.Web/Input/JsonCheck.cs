@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Protocol;
@@ -15,11 +14,11 @@ static class JsonCheck
     static readonly JsonReaderOptions Lenient = new() { MaxDepth = MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
     /// <summary>Returns the first such fault, or null. Syntax errors are left to the parser that reads the JSON afterward.</summary>
-    /// <param name="json">The JSON, which may start with a byte order mark.</param>
+    /// <param name="json">The JSON in UTF-8.</param>
     /// <param name="field">The name to use in the error message.</param>
     public static Failure? Check(ReadOnlySpan<byte> json, string field)
     {
-        var reader = new Utf8JsonReader(WithoutPreamble(json), Lenient);
+        var reader = new Utf8JsonReader(json, Lenient);
         var objects = new Stack<(HashSet<string> Names, string? Parent)>();
         string? member = null;
         try
@@ -58,9 +57,6 @@ static class JsonCheck
             return null;
         }
     }
-
-    public static ReadOnlySpan<byte> WithoutPreamble(ReadOnlySpan<byte> json) =>
-        json.StartsWith(Encoding.UTF8.Preamble) ? json[Encoding.UTF8.Preamble.Length..] : json;
 
     static Failure Malformed(string message) => Failures.NotExecuted(ErrorCode.MalformedJson, message);
 }

@@ -41,7 +41,7 @@ sealed class KvHandler(IKvOperations kv, KeysHandler keys, Deadlines deadlines, 
             if (isPut || isDelete || isPatch) request.IdempotencyKey = IdempotencyKey.Of(http);
             if (isPut)
             {
-                var (value, problem) = await RequestBody.ReadAsync(http, bodies, deadline);
+                var (value, problem) = await RequestBody.ReadBytesAsync(http, bodies, deadline);
                 held = value.Length;
                 if (problem is not null)
                 {

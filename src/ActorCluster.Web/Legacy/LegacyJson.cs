@@ -21,7 +21,7 @@ static class LegacyJson
     /// <returns>The object, or why the body could not be received. Both are null if the body is not a valid JSON object.</returns>
     public static async ValueTask<(JsonObject? Body, Failure? Unread)> ReadAsync(HttpContext http, MemoryShare bodies, CancellationToken ct)
     {
-        var (body, problem) = await RequestBody.ReadAsync(http, bodies, ct, mayBeEmpty: true);
+        var (body, problem) = await RequestBody.ReadJsonAsync(http, bodies, ct, mayBeEmpty: true);
         if (problem is not null) return (null, problem.Code == ErrorCode.MalformedJson ? null : problem);
         try
         {

@@ -30,7 +30,7 @@ sealed class RepairHandler(RepairOperations repairs, Deadlines deadlines, Memory
         try
         {
             Failure? unread = null;
-            if (request.Replace is { } replace) (replace.Json, unread) = await RequestBody.ReadAsync(http, bodies, deadline);
+            if (request.Replace is { } replace) (replace.Json, unread) = await RequestBody.ReadJsonAsync(http, bodies, deadline);
             return unread is null ? await repairs.SendAsync(http, caller, request, IdempotencyKey.Of(http), deadline) : new() { Failure = unread };
         }
         finally

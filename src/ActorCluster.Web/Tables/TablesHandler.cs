@@ -100,7 +100,7 @@ sealed class TablesHandler(IKvOperations node, Deadlines deadlines, MemoryShare 
 
     async ValueTask WithBodyAsync(HttpContext http, Func<JsonElement, ValueTask> answer, CancellationToken ct)
     {
-        var (body, problem) = await RequestBody.ReadAsync(http, bodies, ct);
+        var (body, problem) = await RequestBody.ReadJsonAsync(http, bodies, ct);
         try
         {
             problem ??= HttpMemory.ReserveParsed(http, body.Span);
@@ -200,7 +200,7 @@ sealed class TablesHandler(IKvOperations node, Deadlines deadlines, MemoryShare 
         if (JsonCheck.Check(text, what) is { } malformed) throw new TableCallException(malformed);
         try
         {
-            var json = JsonElement.Parse(JsonCheck.WithoutPreamble(text));
+            var json = JsonElement.Parse(text);
             return json.ValueKind == JsonValueKind.Object ? json : throw new ArgumentException($"{what} is {json.ValueKind}; expected an object");
         }
         catch (JsonException e)

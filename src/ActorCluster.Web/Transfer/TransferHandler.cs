@@ -50,7 +50,7 @@ sealed class TransferHandler(IAdminQueries node, Deadlines deadlines, MemoryShar
         var options = new GrainImportOptions { Existing = existing, DryRun = isDryRun, AllowNull = allowNull };
 
         var deadline = deadlines.After(timeout);
-        var (body, unread) = await RequestBody.ReadAsync(http, bodies, deadline);
+        var (body, unread) = await RequestBody.ReadBytesAsync(http, bodies, deadline);
         if (unread is not null) return unread;
         bodies.Give(body.Length); // The window covers it from here on.
         var (result, failure) = await ImportAsync(transfer, kind, body.ToByteArray(), options, deadline);
@@ -71,9 +71,13 @@ sealed class TransferHandler(IAdminQueries node, Deadlines deadlines, MemoryShar
             text.Position = 0;
             return (await transfer.ImportAsync(kind, text, options, deadline), null);
         }
-        catch (Exception e) when (e is GrainImportException { Written: 0 } or InvalidDataException or System.Text.DecoderFallbackException)
+        catch (Exception e) when (e is GrainImportException { Written: 0 } or InvalidDataException)
         {
             return (null, Invalid(e.Message));
+        }
+        catch (System.Text.DecoderFallbackException e)
+        {
+            return (null, Invalid($"the body cannot be decoded; send it as UTF-8. {e.Message}"));
         }
         catch (Exception e) when (e is GrainImportException or RequestFailedException or OperationCanceledException)
         {

@@ -77,14 +77,14 @@ sealed partial class WorkflowsHandler(IKvOperations node, IAdminQueries admin, D
     ValueTask RespondWithValueAsync(WorkflowRequest request, string? ifEmpty, Func<string, CancellationToken, Task<Reply>> run) =>
         RespondWithBodyAsync(request, (body, ct) =>
         {
-            var value = body.IsEmpty ? ifEmpty : Encoding.UTF8.GetString(JsonCheck.WithoutPreamble(body.Span));
+            var value = body.IsEmpty ? ifEmpty : Encoding.UTF8.GetString(body.Span);
             return run(value ?? throw new FormatException("the body is empty; expected a JSON value"), ct);
         });
 
     ValueTask RespondWithBodyAsync(WorkflowRequest request, Func<ByteString, CancellationToken, Task<Reply>> run) =>
         RespondAsync(request.Http, async ct =>
         {
-            var (body, problem) = await RequestBody.ReadAsync(request.Http, bodies, ct, mayBeEmpty: true);
+            var (body, problem) = await RequestBody.ReadJsonAsync(request.Http, bodies, ct, mayBeEmpty: true);
             try
             {
                 return (problem ?? JsonCheck.Check(body.Span, "the body")) is { } invalid ? (null, invalid) : await run(body, ct);

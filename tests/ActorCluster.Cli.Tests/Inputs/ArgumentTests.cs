@@ -63,15 +63,20 @@ public sealed class ArgumentTests(HostedNode node) : IClassFixture<HostedNode>, 
         (await _ctl.RunAsync("kv", "put", "surrogate", "a\ud800")).FailedWith(ActorCtl.WrongUsage, "Argument 4");
 
     [Fact]
-    public async Task The_program_rejects_invalid_UTF8_and_writes_UTF8_to_a_pipe_in_any_locale()
+    public async Task The_program_reads_and_writes_UTF8_through_a_pipe_in_any_locale()
     {
         if (!OperatingSystem.IsLinux()) return;
-        (await _ctl.RunProcessAsync("""actorctl kv put latin "$(printf 'caf\351')" """)).FailedWith(ActorCtl.WrongUsage, "UTF-8");
-
-        const string script = @"\357\273\277kv put locale \346\227\245\r\nkv list locale\nkv put locale caf\351\nkv list locale\n";
+        const string script = @"\357\273\277kv put locale \346\227\245\r\nkv list locale\n";
         var result = await _ctl.RunProcessAsync($"export LC_ALL=en_US.ISO-8859-1; printf '{script}' | actorctl shell");
-        Assert.EndsWith("\nlocale\t日\nlocale\t日\n", result.Output, StringComparison.Ordinal);
-        Assert.Contains("UTF-8", result.Errors, StringComparison.Ordinal);
+        Assert.EndsWith("\nlocale\t日\n", result.Succeeded(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_shell_reads_a_script_with_a_byte_order_mark_and_stops_at_invalid_bytes()
+    {
+        (await (_ctl with { Input = Encoding.Unicode.GetBytes("\ufeffkv put script 日\r\n") }).RunAsync("shell")).Succeeded();
+        (await (_ctl with { Input = Encoding.Latin1.GetBytes("kv put script café\n") }).RunAsync("shell")).FailedWith(ActorCtl.Failed, "as UTF-8");
+        Assert.Equal("日", (await _ctl.RunAsync("kv", "get", "script")).Succeeded());
     }
 
     [Fact]
@@ -115,7 +120,8 @@ public sealed class ArgumentTests(HostedNode node) : IClassFixture<HostedNode>, 
     {
         var encoding = Encoding.GetEncoding(name);
         Assert.Equal("actk_secret", TokenOf(null, "--token-file", Write("token", encoding.GetBytes("\ufeffactk_secret\r\n"))));
-        Assert.Equal("actk_secret", TokenOf("\ufeffactk_secret\r"));
+        Assert.Equal("actk_secret", TokenOf("actk_secret\r"));
+        Assert.Contains("--token-file", Assert.Throws<FormatException>(() => TokenOf("\ufeffactk_secret")).Message, StringComparison.Ordinal);
 
         static string? TokenOf(string? variable, params string[] args)
         {
@@ -149,6 +155,9 @@ public sealed class ArgumentTests(HostedNode node) : IClassFixture<HostedNode>, 
             Write("profiles.json", Encoding.UTF8.GetBytes(json));
             (await ctl.RunAsync("profile", "list")).FailedWith(ActorCtl.Failed, "profiles.json");
         }
+
+        Write("profiles.json", Encoding.Latin1.GetBytes("""{"p":{"seeds":"café:1"}}"""));
+        (await ctl.RunAsync("profile", "list")).FailedWith(ActorCtl.Failed, "profiles.json", "UTF-8");
     }
 
     string Write(string name, ReadOnlySpan<byte> content)

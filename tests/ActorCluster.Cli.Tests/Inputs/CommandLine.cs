@@ -39,7 +39,6 @@ sealed record CommandLine(string Node)
         var ctl = new ActorCtl(output, errors, console, name => name == "ACTORCLUSTER_SEEDS" ? Node : Variables.GetValueOrDefault(name))
         {
             Bytes = (() => new MemoryStream(Input), () => bytes),
-            Input = new StreamReader(new MemoryStream(Input)),
             IsForPeople = IsTerminal,
         };
         var code = await ctl.RunAsync(args, CancellationToken.None);

@@ -24,7 +24,6 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
     [InlineData("utf-8", true, false)]
     [InlineData("utf-8", false, true)]
     [InlineData("utf-16", true, false)]
-    [InlineData("utf-16", false, false)]
     [InlineData("utf-16BE", true, true)]
     [InlineData("utf-32", true, false)]
     public async Task JSON_and_CSV_are_read_in_any_Unicode_encoding_and_with_gzip(string encoding, bool hasMark, bool isCompressed)
@@ -35,6 +34,43 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
             Assert.Equal("2 item(s)\n", (await ImportAsync(isCompressed ? Gzip(bytes) : bytes)).Succeeded());
             await AssertItemsAsync(First, Second);
         }
+    }
+
+    [Theory]
+    [InlineData($"{First}\n{Second}\n")]
+    [InlineData("id,name\n007,Zoë 日本\nb,x\n")]
+    public async Task UTF16_without_a_mark_needs_the_name_of_its_encoding(string text)
+    {
+        (await ImportAsync(Encoding.Unicode.GetBytes(text))).FailedWith(ActorCtl.Failed, "--encoding", "Nothing was imported");
+        (await ImportAsync(Encoding.Unicode.GetBytes(text), "--encoding", "utf-16")).Succeeded();
+        await AssertItemsAsync(First, Second);
+    }
+
+    [Theory]
+    [InlineData("{\"Item\":{\"id\":{\"S\":\"caf\u00e9\"}}}")] // Windows-1252
+    [InlineData("\u00ef\u00bb\u00bfid\ncaf\u00e9")] // the same after the mark of UTF-8
+    [InlineData("\u00ff\u00fei\0d\0\n\0\0\u00d8a\0")] // UTF-16 with an unpaired surrogate
+    [InlineData("\u00ff\u00fei\0d\0\n\0a\0b")] // UTF-16 that ends inside a character
+    public async Task Invalid_bytes_are_never_replaced(string bytes)
+    {
+        (await ImportAsync(Encoding.Latin1.GetBytes(bytes))).FailedWith(ActorCtl.Failed, "--encoding");
+        await AssertItemsAsync();
+    }
+
+    [Theory]
+    [InlineData($"[\n  {First},\n  {Second}\n]\n")]
+    [InlineData($"{First}\r{{\r  \"Item\": {{ \"id\": {{ \"S\": \"b\" }},\r  \"name\": {{ \"S\": \"x\" }} }}\r}}")]
+    public async Task JSON_may_be_indented_or_one_array(string json)
+    {
+        (await ImportAsync(Utf8(json))).Succeeded();
+        await AssertItemsAsync(First, Second);
+    }
+
+    [Fact]
+    public async Task The_header_alone_determines_the_delimiter()
+    {
+        (await ImportAsync(Utf8("id;price, net\n \na;1,5\n"))).Succeeded();
+        await AssertItemsAsync("""{"Item":{"id":{"S":"a"},"price, net":{"S":"1,5"}}}""");
     }
 
     [Fact]
@@ -121,7 +157,9 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
     [InlineData("id,n\na,1\n\"b,1\nc,1", "line 3", "quot")]
     [InlineData("id,n\n,1", "line 2", "'id'")]
     [InlineData("id,n\na,1\nid,n", "line 3", "header")]
-    [InlineData("id,n\na,1\ncafé,1", "line 3", "--encoding")]
+    [InlineData("id,n\na,1\n\u00ef\u00bb\u00bfid,n", "line 3", "concatenated")]
+    [InlineData("id;n;a,b,c,d\na;1;x", "line 1", "sep=")]
+    [InlineData("id,n\na,1\ncafé,1", "line 1 or", "--encoding")]
     [InlineData("id,n\na,\"1,5\"", "line 2", "--decimal-separator")]
     [InlineData("id;n\na;1.234", "line 2", "--decimal-separator")]
     [InlineData("PK\u0003\u0004", "ZIP", "CSV")]

@@ -59,7 +59,6 @@ public sealed class EndpointTests(TransferNode node) : IClassFixture<TransferNod
     [InlineData("utf-8", "", "\r\ufeff", "\r", true)]
     [InlineData("utf-8", "[\n", ",\n", "\n]\n", false)]
     [InlineData("utf-16", "\ufeff", "\r\n", "\r\n", false)]
-    [InlineData("utf-16", "", "\n", "", false)]
     public async Task Files_as_people_save_them_are_imported(string encoding, string start, string separator, string end, bool isCompressed)
     {
         const string indented = "{\r\n\t\"state\": {\n  \"Label\": \"é \\\\\\\" \" },\n  \"identity\": 7\n}";

@@ -47,7 +47,6 @@ public class ContractFileTests
     [InlineData("\n", " # Reviewed: café\n")]
     [InlineData("  ", "")]
     [InlineData(" ", "\t\u00A0")]
-    [InlineData("# The", "\uFEFF# The")]
     public void Formatting_order_and_duplicates_have_no_meaning(string from, string to)
     {
         var merged = Recorded + string.Join('\n', Enumerable.Reverse(Recorded.Split("\n\n")));
