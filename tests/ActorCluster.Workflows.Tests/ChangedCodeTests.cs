@@ -8,7 +8,7 @@ public sealed class ChangedCodeTests : WorkflowTest
     public async Task A_mismatch_pauses_the_instance_whatever_the_code_catches_until_it_is_fixed(string step, string reason)
     {
         await StartAsync(CodeWith("charge"));
-        var exported = WorkflowHistory.Parse("\uFEFF" + (await Run.GetHistoryAsync()).ToJson().ReplaceLineEndings("\r\n"));
+        var exported = WorkflowHistory.Parse((await Run.GetHistoryAsync()).ToJson().ReplaceLineEndings("\r\n"));
         WorkflowReplay.Verify(exported, new Scripted(Code));
         Deploy(CodeWith(step));
 

@@ -29,7 +29,7 @@ public sealed class WorkflowHistory
     {
         try
         {
-            var history = Parser.Parse<History>(json.TrimStart('\uFEFF'));
+            var history = Parser.Parse<History>(json);
             if (history.State is not { Entries: > 0 } state) throw new InvalidDataException("The history has no state, or has not started.");
             return history.Entries.Select(entry => entry.Position).SequenceEqual(Enumerable.Range(1, state.Entries))
                 ? new WorkflowHistory(history)

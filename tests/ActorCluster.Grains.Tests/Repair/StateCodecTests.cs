@@ -30,7 +30,7 @@ public sealed class StateCodecTests
     [Fact]
     public void The_properties_of_another_version_survive_an_edit()
     {
-        var stored = Stored(FromJson("order", "\uFEFF{\r\n\"Total\": 1, \"coupon\": \"x\"}\r\n", allowUnknown: true));
+        var stored = Stored(FromJson("order", "{\r\n\"Total\": 1, \"coupon\": \"x\"}\r\n", allowUnknown: true));
         var edited = FromJson("order", ToJson("order", stored).Replace('1', '2'), stored);
         Assert.Equal("""{"Total":2,"Parts":[],"coupon":"x"}""", edited.ToStringUtf8());
     }

@@ -106,7 +106,6 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
     /// <exception cref="InvalidDataException">The JSON is not a valid state of the kind.</exception>
     public ByteString FromJson(ReadOnlyMemory<byte> json, bool allowUnknown = false, StoredGrain? replaced = null) => Guarded(() =>
     {
-        if (json.Span.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..];
         if (!Utf8.IsValid(json.Span)) throw new InvalidDataException("the state is not valid UTF-8");
         using (var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false }))
             if (document.RootElement.ValueKind == JsonValueKind.Null) throw new InvalidDataException("the state is null; expected an object");
