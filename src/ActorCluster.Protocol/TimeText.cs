@@ -38,19 +38,6 @@ public static class TimeText
         ? $"a time that is not ambiguous: 00:{text.PadLeft(5, '0')} for minutes and seconds, or a number with a unit, such as 30h"
         : Shape;
 
-    /// <summary>Says how a valid duration such as "00:30" is read. Returns null for a text that has only one meaning.</summary>
-    /// <param name="name">The name of the setting.</param>
-    /// <param name="text">Its value, or null.</param>
-    public static string? Interpretation(string name, string? text)
-    {
-        text = text?.Trim();
-        if (text is null || !IsAmbiguous(text) || !TryRead(text, out var time)) return null;
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{name} is \"{text}\", which is read as hours and minutes: {time.TotalMinutes} minutes. "
-            + $"Write {time.TotalMinutes}m to confirm this, or {time.TotalMinutes}s if you meant minutes and seconds");
-    }
-
     /// <summary>.NET reads "5:00" as five hours, and many users mean five minutes.</summary>
     static bool IsAmbiguous(string text) =>
         text.Trim().Split(':') is [var first, var second] && (NumberOf(first), NumberOf(second)) is not ((-1, _) or (_, -1) or (0, 0));

@@ -53,12 +53,11 @@ public sealed class ConfigurationInputTests : IDisposable
     }
 
     [Fact]
-    public void A_duration_with_one_colon_is_read_as_hours_and_minutes_and_reported()
+    public void A_duration_with_one_colon_is_read_as_hours_and_minutes()
     {
         var settings = Read("""{"ActorCluster":{"GrainIdle":"00:30"}}""");
         Assert.Empty(settings.Problems);
         Assert.Equal(TimeSpan.FromMinutes(30), settings.Options.GrainIdle);
-        Assert.Contains(settings.Warnings, warning => warning.Contains("hours and minutes: 30 minutes", StringComparison.Ordinal));
     }
 
     [Theory]

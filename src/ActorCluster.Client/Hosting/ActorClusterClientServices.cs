@@ -33,8 +33,7 @@ public static class ActorClusterClientServices
     /// <see cref="ActorClusterClientOptions"/> by name. Invalid settings fail the startup with an error that lists all of them.
     /// </param>
     public static IServiceCollection AddActorClusterClient(this IServiceCollection services, IConfiguration section) =>
-        services.Add(provider =>
-            new ClientSection(section, provider.GetRequiredService<ILoggerFactory>().CreateLogger<ActorClusterClient>()).Read());
+        services.Add(_ => new ClientSection(section).Read());
 
     /// <inheritdoc cref="AddActorClusterClient(IServiceCollection, IEnumerable{string}, ActorClusterClientOptions?)"/>
     /// <param name="services">The application's services.</param>

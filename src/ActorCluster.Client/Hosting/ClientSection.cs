@@ -1,13 +1,12 @@
 using System.Globalization;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Logging;
 using Proto.Remote.GrpcNet;
 
 namespace ActorCluster.Client.Hosting;
 
 /// <summary>Reads a client's settings from a configuration section, and reports all problems in a single error.</summary>
-sealed class ClientSection(IConfiguration section, ILogger logger)
+sealed class ClientSection(IConfiguration section)
 {
     readonly List<string> _problems = [];
     readonly HashSet<string> _known = new(StringComparer.OrdinalIgnoreCase);
@@ -82,7 +81,6 @@ sealed class ClientSection(IConfiguration section, ILogger logger)
     TimeSpan Time(string name, TimeSpan byDefault)
     {
         if (Text(name) is not { } text) return byDefault;
-        if (TimeText.Interpretation(name, text) is { } interpretation) SettingsLog.Write(logger, [interpretation]);
         if (TimeText.TryRead(text, out var time)) return time;
         _problems.Add($"{name} is \"{Printable.Of(text)}\"; expected {TimeText.ShapeFor(text)}");
         return byDefault;

@@ -47,7 +47,7 @@ public sealed class NodeSettings
             out var wrong);
         problems.AddRange(wrong.Select(p => p.ToString()));
         problems.AddRange(ActorClusterSettings.UnknownIn(section).Select(p => p.ToString()));
-        var warnings = ActorClusterSettings.Interpretations(Given).ToList();
+        var warnings = new List<string>();
         var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(name => !options.Seeds.Contains($"env:{name}"));
         UnknownVariables.Check(variables, environment, problems, warnings);
         if (options.Http is null && !wrong.Any(p => p.Field == nameof(options.Http)))

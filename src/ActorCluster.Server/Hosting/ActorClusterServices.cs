@@ -119,7 +119,6 @@ public static class ActorClusterServices
         var section = sections.LastOrDefault();
         var ignored = section is not null && provider.GetService<IConfiguration>() is { } root ? new IgnoredSettings(root, section, options) : null;
         ignored?.Log(loggers.CreateLogger<ClusterNode>());
-        SettingsLog.Write(loggers.CreateLogger<ClusterNode>(), sections.SelectMany(s => s.Interpretations));
         var development = provider.GetRequiredService<DevelopmentCluster>();
         development.Complete(options);
         if (ActorClusterSettings.Problems(options, [.. sections.SelectMany(s => s.Problems)], time) is { Count: > 0 } problems)

@@ -9,8 +9,6 @@ sealed class ActorClusterSection(IConfiguration section) : IConfigureOptions<Act
     /// <summary>Gets the section's unparsable values and unknown keys. Available after <see cref="Configure"/>.</summary>
     public IReadOnlyList<OptionProblem> Problems { get; private set; } = [];
 
-    public IEnumerable<string> Interpretations => ActorClusterSettings.Interpretations(setting => ActorClusterSettings.TextOf(section, setting));
-
     /// <summary>Returns the full configuration key of a setting, such as <c>ActorCluster:Tokens</c>.</summary>
     public string KeyOf(string field) => section.GetSection(field).Path;
 

@@ -427,12 +427,6 @@ public static class ActorClusterSettings
         return unread;
     }
 
-    /// <summary>Says how each duration was read that users could understand in two ways.</summary>
-    internal static IEnumerable<string> Interpretations(Func<ActorClusterSetting, string?> read) => All
-        .Where(setting => setting.Shape == TimeText.Shape)
-        .Select(setting => TimeText.Interpretation(setting.Field, read(setting)))
-        .OfType<string>();
-
     /// <summary>Returns the parse errors and the validation errors, in the order of the settings.</summary>
     internal static IReadOnlyList<OptionProblem> Problems(ActorClusterOptions options, IReadOnlyList<OptionProblem> unread, TimeProvider? time = null)
     {
