@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
+using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Proto.Remote;
 
 namespace ActorCluster.Web.OpenId;
@@ -27,7 +28,7 @@ public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
     readonly TimeProvider _time;
     readonly ILogger _log;
     readonly ITimer _renewal;
-    volatile IssuerMetadata? _metadata;
+    volatile OpenIdConnectConfiguration? _metadata;
     volatile string? _problem;
     Task _asking = Task.CompletedTask;
     long _asked;
@@ -55,8 +56,8 @@ public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
     public ValueTask PrepareAsync(Credential credential)
     {
         if (_known.ContainsKey(credential)) return ValueTask.CompletedTask;
-        if (_metadata is not { } metadata) return new ValueTask(RefreshAsync());
-        return UserToken.KeyNamedIn(credential.Issued!) is { } key && !metadata.HasKey(key) ? new ValueTask(RefreshAsync()) : ValueTask.CompletedTask;
+        if (_metadata is null) return new ValueTask(RefreshAsync());
+        return UserToken.KeyNamedIn(credential.Issued!) is { } key && !HasKey(key) ? new ValueTask(RefreshAsync()) : ValueTask.CompletedTask;
     }
 
     public Admission Enter(Credential credential)
@@ -64,10 +65,10 @@ public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
         var now = _time.GetUtcNow();
         if (_metadata is not { } metadata)
             return Refuse(ErrorCode.IssuerAway, $"{Settings.Issuer} is unreachable, so its tokens cannot be validated");
-        if (_known.TryGetValue(credential, out var known) && now < known.Until && (known.KeyId.Length == 0 || metadata.HasKey(known.KeyId)))
+        if (_known.TryGetValue(credential, out var known) && now < known.Until && (known.KeyId.Length == 0 || HasKey(known.KeyId)))
             return new(known.Caller, null);
         _known.TryRemove(credential, out _);
-        if (UserToken.Read(credential.Issued!, Settings, metadata.Keys, now, out var problem) is not { } token)
+        if (UserToken.Read(credential.Issued!, Settings, metadata.SigningKeys, now, out var problem) is not { } token)
             return Refuse(ErrorCode.UnknownCaller, $"invalid token: {problem}");
         if (token.Rights is not { } rights)
             return Refuse(ErrorCode.Refused, $"'{token.Name}' has no permissions: no value of the claim '{Settings.RoleClaim}' is mapped to a role");
@@ -83,7 +84,7 @@ public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
     }
 
     /// <summary>Returns the issuer's metadata with its sign-in endpoints, or null if the issuer is unreachable.</summary>
-    internal async ValueTask<IssuerMetadata?> FindAsync()
+    internal async ValueTask<OpenIdConnectConfiguration?> FindAsync()
     {
         if (_metadata is null) await RefreshAsync().ConfigureAwait(false);
         return _metadata;
@@ -92,9 +93,9 @@ public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
     /// <summary>Validates a token from a sign-in. It first reloads the issuer's keys if the token names an unknown one.</summary>
     internal async ValueTask<(UserToken? Token, string? Problem)> ReadAsync(string token)
     {
-        if (UserToken.KeyNamedIn(token) is { } key && _metadata?.HasKey(key) != true) await RefreshAsync().ConfigureAwait(false);
+        if (UserToken.KeyNamedIn(token) is { } key && !HasKey(key)) await RefreshAsync().ConfigureAwait(false);
         if (_metadata is not { } metadata) return (null, "its issuer does not respond");
-        return (UserToken.Read(token, Settings, metadata.Keys, _time.GetUtcNow(), out var problem), problem);
+        return (UserToken.Read(token, Settings, metadata.SigningKeys, _time.GetUtcNow(), out var problem), problem);
     }
 
     /// <summary>Returns why the issuer's keys could not be fetched, or null. After a failure it also retries in the background.</summary>
@@ -111,7 +112,12 @@ public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
         Http.Dispose();
     }
 
-    /// <summary>Refreshes the metadata. Concurrent callers share one request.</summary>
+    bool HasKey(string id) => _metadata?.SigningKeys.Any(key => key.KeyId == id) == true;
+
+    /// <summary>
+    /// Refreshes the metadata. Concurrent callers share one request. The library's <c>ConfigurationManager</c> cannot replace this: it hides a
+    /// failure once it has keys, and in some versions it refreshes in the background, so the first token with a new key would be rejected.
+    /// </summary>
     Task RefreshAsync()
     {
         lock (_gate)
@@ -126,7 +132,7 @@ public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
     {
         try
         {
-            _metadata = await IssuerMetadata.ReadAsync(Http, Settings.Issuer, default).ConfigureAwait(false);
+            _metadata = await new IssuerDiscovery(Http).ReadAsync(Settings.Issuer, default).ConfigureAwait(false);
             _problem = null;
         }
         catch (Exception e)

@@ -49,7 +49,7 @@ sealed partial class SignInHandler(OpenIdIssuer? issuer, OriginPolicy origins, I
             return;
         }
 
-        if ((await issuer.FindAsync())?.Authorization is not { } authorization)
+        if ((await issuer.FindAsync())?.AuthorizationEndpoint is not { } authorization)
         {
             await JsonResponse.WriteAsync(
                 http,
@@ -62,7 +62,7 @@ sealed partial class SignInHandler(OpenIdIssuer? issuer, OriginPolicy origins, I
             ? root + Path[1..]
             : http.Request.Headers.Origin + KvPath.PathOf(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget).ToString());
         http.Response.Cookies.Append(Cookie, attempt.ToString(), OptionsFor(http));
-        await JsonResponse.WriteAsync(http, StatusCodes.Status200OK, attempt.AddressAt(authorization, client), static (json, address) =>
+        await JsonResponse.WriteAsync(http, StatusCodes.Status200OK, attempt.AddressAt(new Uri(authorization), client), static (json, address) =>
         {
             json.WriteStartObject();
             json.WriteString("location"u8, address);
@@ -86,11 +86,11 @@ sealed partial class SignInHandler(OpenIdIssuer? issuer, OriginPolicy origins, I
     /// <returns>Why the exchange failed, or null if the token was stored in the session cookie.</returns>
     async Task<string?> ExchangeAsync(HttpContext http, SignInAttempt attempt, string code)
     {
-        if (issuer?.Settings.Client is not { } client || (await issuer.FindAsync())?.Token is not { } endpoint)
+        if (issuer?.Settings.Client is not { } client || (await issuer.FindAsync())?.TokenEndpoint is not { } endpoint)
             return "the issuer is unreachable or has no token endpoint";
         try
         {
-            var (token, accessToken) = await attempt.ExchangeAsync(issuer.Http, endpoint, client, code, http.RequestAborted);
+            var (token, accessToken) = await attempt.ExchangeAsync(issuer.Http, new Uri(endpoint), client, code, http.RequestAborted);
             var (identity, problem) = await issuer.ReadAsync(token);
             if (identity is null) return $"the issuer's token is invalid: {problem}";
             if (identity.Nonce != attempt.Nonce) return "the issuer's token is for another sign-in";
