@@ -98,6 +98,20 @@ public sealed class ConfigurationInputTests : IDisposable
         if (line.Contains('@', StringComparison.Ordinal)) Assert.Contains("@" + _file, errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("OlderKeys", "--older-keys", "ACTORCLUSTER_OLDER_KEYS", "LegacyKeyValueApi")]
+    [InlineData("OlderRaft", "--older-raft", "ACTORCLUSTER_OLDER_RAFT", "LegacyRaftApi")]
+    [InlineData("OlderTables", "--older-tables", "ACTORCLUSTER_OLDER_TABLES", "LegacyTableApi")]
+    public async Task A_removed_name_stops_the_start(string key, string flag, string variable, string replacement)
+    {
+        Assert.Contains(replacement, Assert.Single(Read($$$"""{"ActorCluster":{"{{{key}}}":"127.0.0.1:0"}}""").Problems), StringComparison.Ordinal);
+        Assert.Contains(flag, await FailAsync([flag, "127.0.0.1:0"]), StringComparison.Ordinal);
+
+        var problems = new List<string>();
+        UnknownVariables.Check([variable], _ => "127.0.0.1:0", problems, warnings: []);
+        Assert.Contains(ActorClusterSettings.Find(replacement)!.Variable, Assert.Single(problems), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_setting_that_a_library_rejects_exits_with_2()
     {

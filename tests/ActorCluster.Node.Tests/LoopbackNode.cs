@@ -18,7 +18,7 @@ public sealed class LoopbackNode : IAsyncLifetime
     public LoopbackNode()
     {
         var options = RunningNode.Alone("n1", ActorClusterOptions.InMemory);
-        options.DynamoDb = options.OlderKeys = options.OlderTables = "127.0.0.1:0";
+        options.DynamoDb = options.LegacyKeyValueApi = options.LegacyTableApi = "127.0.0.1:0";
         options.AllowedOrigins = [AllowedOrigin + "/", AllowedHost];
         _clusterPort = "http://" + options.Listen;
         Grpc = GrpcChannel.ForAddress(_clusterPort);

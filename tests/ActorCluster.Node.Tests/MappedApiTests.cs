@@ -153,7 +153,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
             });
             var options = RunningNode.Alone("n1", ActorClusterOptions.InMemory);
             ClusterPort = GrpcChannel.ForAddress("http://" + options.Listen);
-            options.OlderTables = "127.0.0.1:0";
+            options.LegacyTableApi = "127.0.0.1:0";
             builder.Services.AddActorCluster(options.CopyTo);
             builder.Services.AddHealthChecks().AddActorCluster();
             builder.Services.AddGrpc();
@@ -196,7 +196,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
 
         public HttpClient Http { get; } = new();
 
-        public HttpClient OlderTables { get; } = new();
+        public HttpClient LegacyTableApi { get; } = new();
 
         /// <summary>Connects to the node itself.</summary>
         public GrpcChannel ClusterPort { get; }
@@ -210,14 +210,14 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
             await _app.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(Soon);
             Http.BaseAddress = new Uri(_app.Urls.First());
             Grpc = GrpcChannel.ForAddress(_app.Urls.Last());
-            OlderTables.BaseAddress = _app.Services.GetServices<Microsoft.Extensions.Hosting.IHostedService>().OfType<Hosting.OlderService>()
+            LegacyTableApi.BaseAddress = _app.Services.GetServices<Microsoft.Extensions.Hosting.IHostedService>().OfType<Hosting.OlderService>()
                 .Single().Addresses.Single();
         }
 
         public async Task DisposeAsync()
         {
             Http.Dispose();
-            OlderTables.Dispose();
+            LegacyTableApi.Dispose();
             ClusterPort.Dispose();
             Grpc.Dispose();
             await _app.DisposeAsync();

@@ -11,7 +11,7 @@ static class NodeFlags
     [
         "Insecure", "Storage", "ApplicationToken", "ApplicationTokenFile", "ClaimsKinds",
         "Advertise", "DynamoDb", "DynamoDbKeys", "DynamoDbS3", "LegacyKeyValueApi", "LegacyRaftApi", "LegacyTableApi",
-        "OlderKeys", "OlderRaft", "OlderTables", "TlsCertificate", "TlsKey", "TlsAuthority",
+        "TlsCertificate", "TlsKey", "TlsAuthority",
         "TlsMemberName", "HttpTls", "Tokens", "AllowedOrigins", "ClusterSecret", "Issuer", "IssuerAudience", "IssuerNameClaim", "IssuerRoleClaim",
         "IssuerRoles", "IssuerClient", "IssuerClientSecret", "IssuerScope", "Roles", "Zone", "Application", "ApplicationVersion",
         "Partitions", "ReplicationFactor", "TablesOn",

@@ -20,7 +20,6 @@ public sealed class NodeCommand
         foreach (var setting in ActorClusterSettings.All)
         {
             var option = new Option<string?>(setting.Option) { Description = Describe(setting), HelpName = setting.Placeholder };
-            option.Hidden = setting.RenamedTo is not null;
             _options.Add(setting.Field, option);
             Root.Options.Add(option);
         }

@@ -56,15 +56,8 @@ public sealed class NodeSettings
         return new NodeSettings(options, file, problems) { Collector = Telemetry.Read(collector, problems), Warnings = warnings };
 
         string? Given(ActorClusterSetting setting) =>
-            ReadByAnyName(setting, name => command.Read(parsed, name))
-            ?? ReadByAnyName(setting, name => NotEmpty(environment(name.Variable)))
-            ?? ReadByAnyName(setting, name => ActorClusterSettings.TextOf(section, name));
+            command.Read(parsed, setting) ?? NotEmpty(environment(setting.Variable)) ?? ActorClusterSettings.TextOf(section, setting);
     }
-
-    /// <summary>Reads one source by the current name and then by the former one, so that the precedence of the sources holds for both.</summary>
-    static string? ReadByAnyName(ActorClusterSetting setting, Func<ActorClusterSetting, string?> read) => setting.RenamedTo is null
-        ? read(setting) ?? ActorClusterSettings.All.Where(former => former.RenamedTo == setting.Field).Select(read).FirstOrDefault()
-        : null;
 
     // Files of variables that were saved on Windows leave a carriage return at the end of each value.
     static string? NotEmpty(string? text) => string.IsNullOrWhiteSpace(text) ? null : text.Trim();

@@ -97,18 +97,6 @@ public sealed class ActorClusterOptions
     /// <summary>Gets or sets the address of the legacy table API, as host:port. Null disables it.</summary>
     public string? LegacyTableApi { get; set; }
 
-    /// <summary>Gets or sets <see cref="LegacyKeyValueApi"/> by its former name.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? OlderKeys { get => LegacyKeyValueApi; set => LegacyKeyValueApi = value; }
-
-    /// <summary>Gets or sets <see cref="LegacyRaftApi"/> by its former name.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? OlderRaft { get => LegacyRaftApi; set => LegacyRaftApi = value; }
-
-    /// <summary>Gets or sets <see cref="LegacyTableApi"/> by its former name.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? OlderTables { get => LegacyTableApi; set => LegacyTableApi = value; }
-
     /// <summary>
     /// Gets or sets the PEM file with this node's certificate and any intermediate certificates, for a cluster with its own authority. It needs
     /// <see cref="TlsKey"/> and <see cref="TlsAuthority"/>. Renewed files are reloaded without a restart (docs/guides/security.md).

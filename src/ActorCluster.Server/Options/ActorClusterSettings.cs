@@ -28,9 +28,6 @@ public sealed record ActorClusterSetting(
 
     /// <summary>Gets the check of a fixed range. <see cref="ActorClusterOptionsValidator"/> has the rules for all other settings.</summary>
     internal Func<ActorClusterOptions, OptionProblem?>? CheckRange { get; init; }
-
-    /// <summary>Gets the current name if this entry is a former name, which is accepted but not listed. Otherwise, it is null.</summary>
-    internal string? RenamedTo { get; init; }
 }
 
 /// <summary>The table of all settings, which the command line, environment variables, files, help and documentation share.</summary>
@@ -72,15 +69,14 @@ public static class ActorClusterSettings
             (o, v) => o.DynamoDbKeys = v),
         String("DynamoDbS3", "--dynamodb-s3", "URL", "none", "S3 server that DynamoDB clients can export tables to and import them from", (o, v) =>
             o.DynamoDbS3 = v),
-        .. Renamed("OlderKeys", "--older-keys", String(
+        String(
             "LegacyKeyValueApi", "--legacy-key-value-api", "HOST:PORT", "none",
             "address of the legacy key-value API; env: configure the node from the legacy store's environment variables",
-            (o, v) => o.LegacyKeyValueApi = v)),
-        .. Renamed("OlderRaft", "--older-raft", String(
+            (o, v) => o.LegacyKeyValueApi = v),
+        String(
             "LegacyRaftApi", "--legacy-raft-api", "HOST:PORT", "LegacyKeyValueApi + 1000", "address of the legacy Raft status API",
-            (o, v) => o.LegacyRaftApi = v)),
-        .. Renamed("OlderTables", "--older-tables", String(
-            "LegacyTableApi", "--legacy-table-api", "HOST:PORT", "none", "address of the legacy table API", (o, v) => o.LegacyTableApi = v)),
+            (o, v) => o.LegacyRaftApi = v),
+        String("LegacyTableApi", "--legacy-table-api", "HOST:PORT", "none", "address of the legacy table API", (o, v) => o.LegacyTableApi = v),
         String(
             "TlsCertificate",
             "--tls-certificate",
@@ -367,9 +363,6 @@ public static class ActorClusterSettings
             (o, v) => o.ExitAfterLeave = v),
     ];
 
-    /// <summary>Gets the settings without their former names.</summary>
-    internal static IEnumerable<ActorClusterSetting> Current => All.Where(setting => setting.RenamedTo is null);
-
     public static ActorClusterSetting? Find(string field) => All.FirstOrDefault(s => s.Field == field);
 
     /// <summary>
@@ -405,8 +398,8 @@ public static class ActorClusterSettings
             // The value of an unknown entry may be a secret, so it is not reported.
             if (All.FirstOrDefault(s => s.Field.Equals(child.Key, StringComparison.OrdinalIgnoreCase)) is not { } setting)
                 yield return new OptionProblem(child.Key, "…", SettingNames.Suggest(child.Key) is { } meant
-                    ? $"the name of a setting, probably {meant.RenamedTo ?? meant.Field}"
-                    : $"the name of a setting: {string.Join(", ", Current.Select(s => s.Field))}");
+                    ? $"the name of a setting, probably {meant.Field}"
+                    : $"the name of a setting: {string.Join(", ", All.Select(s => s.Field))}");
             else if (child.GetChildren().Any(item => !item.Key.All(char.IsAsciiDigit) || item.GetChildren().Any()))
                 yield return new OptionProblem(setting.Field, "{…}", $"{setting.Shape}, not an object");
         }
@@ -468,19 +461,6 @@ public static class ActorClusterSettings
     static string Text(int value) => value.ToString(CultureInfo.InvariantCulture);
 
     static string[] SplitList(string text) => text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-
-    /// <summary>
-    /// Returns a setting and its former name. That stays in <see cref="All"/>, from which programs map their flags. It is applied first, so that
-    /// the current name takes precedence.
-    /// </summary>
-    static ActorClusterSetting[] Renamed(string formerField, string formerOption, ActorClusterSetting setting) =>
-    [
-        new(formerField, formerOption, setting.Placeholder, setting.Default, setting.Meaning, setting.Set, setting.Shape)
-        {
-            RenamedTo = setting.Field,
-        },
-        setting with { Meaning = $"{setting.Meaning}; formerly {formerField} and {formerOption}" },
-    ];
 
     static ActorClusterSetting String(
         string field, string option, string placeholder, string byDefault, string meaning, Action<ActorClusterOptions, string> set) =>

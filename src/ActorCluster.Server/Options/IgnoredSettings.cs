@@ -36,7 +36,7 @@ sealed partial class IgnoredSettings
         {
             var given = Spellings(setting).Where(name => root[name.TrimStart('-')] is { Length: > 0 } text && WouldChange(options, setting, text));
             if (given.FirstOrDefault() is { } spelling)
-                _found.Add((setting.Field, $"{section.KeyOf(setting.RenamedTo ?? setting.Field)} instead of {spelling}"));
+                _found.Add((setting.Field, $"{section.KeyOf(setting.Field)} instead of {spelling}"));
         }
     }
 

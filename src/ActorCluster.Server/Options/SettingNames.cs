@@ -10,8 +10,9 @@ static class SettingNames
     public static ActorClusterSetting? Find(string name) =>
         ActorClusterSettings.All.FirstOrDefault(setting => NamesOf(setting).Contains(Normalize(name), StringComparer.Ordinal));
 
-    /// <summary>Returns the setting that the name misspells or abbreviates, or null.</summary>
+    /// <summary>Returns the setting that the name misspells, abbreviates or used to be, or null.</summary>
     public static ActorClusterSetting? Suggest(string name) => Find(name)
+        ?? ReplacementOf(name)
         ?? ActorClusterSettings.All.FirstOrDefault(setting => NamesOf(setting).Any(known => IsSimilar(name, known)))
         ?? ActorClusterSettings.All.FirstOrDefault(setting => Normalize(name) is { Length: >= 6 } start
             && NamesOf(setting).Any(known => known.StartsWith(start, StringComparison.Ordinal)));
@@ -21,6 +22,15 @@ static class SettingNames
         var (given, expected) = (Normalize(name), Normalize(known));
         return IsWithin(given, expected, expected.Length < LongName ? 1 : 2);
     }
+
+    /// <summary>Without a suggestion, an unknown variable is only a warning, and the node would start without the API that it enables.</summary>
+    static ActorClusterSetting? ReplacementOf(string name) => Normalize(name) switch
+    {
+        "OLDERKEYS" => Find(nameof(ActorClusterOptions.LegacyKeyValueApi)),
+        "OLDERRAFT" => Find(nameof(ActorClusterOptions.LegacyRaftApi)),
+        "OLDERTABLES" => Find(nameof(ActorClusterOptions.LegacyTableApi)),
+        _ => null,
+    };
 
     /// <summary>Returns whether that many insertions, deletions, replacements or transpositions turn one text into the other.</summary>
     static bool IsWithin(ReadOnlySpan<char> a, ReadOnlySpan<char> b, int edits)

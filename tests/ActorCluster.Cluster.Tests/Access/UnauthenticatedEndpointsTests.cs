@@ -25,7 +25,7 @@ public sealed class UnauthenticatedEndpointsTests
             Listen = "10.0.0.1:1",
             Http = "10.0.0.1:2",
             DynamoDb = "10.0.0.1:3",
-            OlderKeys = "10.0.0.1:4",
+            LegacyKeyValueApi = "10.0.0.1:4",
             TlsCertificate = "file",
             HttpTls = HttpTls.On
         };

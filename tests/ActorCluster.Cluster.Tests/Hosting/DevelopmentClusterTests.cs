@@ -99,7 +99,7 @@ public sealed class DevelopmentClusterTests : IDisposable
     [InlineData("Listen")]
     [InlineData("Http")]
     [InlineData("DynamoDb")]
-    [InlineData("OlderTables")]
+    [InlineData("LegacyTableApi")]
     public async Task A_port_that_is_in_use_is_logged_without_a_stack_trace(string setting)
     {
         var address = Ports.TakeAddress();

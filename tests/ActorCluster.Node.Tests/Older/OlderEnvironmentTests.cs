@@ -9,7 +9,7 @@ public class OlderEnvironmentTests
     public void D01_D02_D04_D07_D08_Without_variables_a_node_is_alone()
     {
         var options = Read([]);
-        Assert.Equal(("node-8080", "127.0.0.1:8080", "127.0.0.1:9080", 1), (options.Name, options.OlderKeys, options.OlderRaft, options.Expect));
+        Assert.Equal(("node-8080", "127.0.0.1:8080", "127.0.0.1:9080", 1), (options.Name, options.LegacyKeyValueApi, options.LegacyRaftApi, options.Expect));
         Assert.Equal((Path.Combine("./data", "node-8080"), 50, 1), (options.DataDirectory, options.SnapshotEntries, options.Partitions));
     }
 
@@ -27,18 +27,18 @@ public class OlderEnvironmentTests
     public void Nodes_on_separate_machines_listen_on_all_interfaces()
     {
         (string, string)[] variables = [("NODE_ID", "kv1"), ("PEERS", "kv1:9080,kv2:9080,kv3:9080"), ("RAFT_DATA_DIR", "/data")];
-        Assert.Contains("ClusterSecret", Assert.Single(Settings(["--older-keys", "env"], variables).Problems), StringComparison.Ordinal);
+        Assert.Contains("ClusterSecret", Assert.Single(Settings(["--legacy-key-value-api", "env"], variables).Problems), StringComparison.Ordinal);
 
         var options = Read([.. variables, ("ACTORCLUSTER_INSECURE", "true")]);
         Assert.Equal(
             ("0.0.0.0:8080", "kv1:10080", "kv1:11080", Path.Combine("/data", "kv1")),
-            (options.OlderKeys, options.AdvertisedAddress, options.AdvertisedHttp, options.DataDirectory));
+            (options.LegacyKeyValueApi, options.AdvertisedAddress, options.AdvertisedHttp, options.DataDirectory));
     }
 
     [Fact]
     public void Invalid_variables_are_reported_and_explicit_settings_win()
     {
-        var settings = Settings(["--older-keys", "env", "--name", "mine"], [("PORT", "x"), ("PEERS", "nonsense")]);
+        var settings = Settings(["--legacy-key-value-api", "env", "--name", "mine"], [("PORT", "x"), ("PEERS", "nonsense")]);
         Assert.Equal("mine", settings.Options.Name);
         Assert.Contains(settings.Problems, p => p.Contains("PORT is \"x\"", StringComparison.Ordinal));
         Assert.Contains(settings.Problems, p => p.Contains("PEERS contains \"nonsense\"", StringComparison.Ordinal));
@@ -46,7 +46,7 @@ public class OlderEnvironmentTests
 
     static ActorClusterOptions Read((string Name, string Value)[] environment)
     {
-        var settings = Settings(["--older-keys", "env"], environment);
+        var settings = Settings(["--legacy-key-value-api", "env"], environment);
         Assert.Empty(settings.Problems);
         return settings.Options;
     }

@@ -10,7 +10,7 @@ namespace ActorCluster.Node.Tests.Older;
 [Collection(ApplicationCollection.Name)]
 public sealed class OlderTablesTests(MappedApiTests.Application application)
 {
-    readonly HttpClient _http = application.OlderTables;
+    readonly HttpClient _http = application.LegacyTableApi;
 
     /// <summary>The scenario "E2E" from its first step to its last.</summary>
     [Fact]

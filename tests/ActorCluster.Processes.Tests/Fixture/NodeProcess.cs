@@ -207,11 +207,11 @@ sealed class NodeProcess : IDisposable
         .. s.ServesOlder
             ?
             [
-                "--older-keys",
+                "--legacy-key-value-api",
                 $"{s.Host}:{s.HttpPort + 1}",
-                "--older-raft",
+                "--legacy-raft-api",
                 $"{s.Host}:{s.HttpPort + 2}",
-                "--older-tables",
+                "--legacy-table-api",
                 $"{s.Host}:{s.HttpPort + 3}",
             ]
             : (string[])[],

@@ -13,7 +13,7 @@ static class SettingsPage
         "Set these by name in the configuration section `ActorCluster`, or as environment variables such as `ActorCluster__Name`. "
             + "The standalone node also accepts each option below, and its variable, such as `ACTORCLUSTER_TLS_KEY` for `--tls-key`. "
         + "For precedence and guidance, see [operations](../guides/operations.md#settings).\n\n"
-        + Markdown.Table(["name", "option", "value", "default", "meaning"], ActorClusterSettings.Current.Select(Row))
+        + Markdown.Table(["name", "option", "value", "default", "meaning"], ActorClusterSettings.All.Select(Row))
         + "\nOnly the standalone node has these options:\n\n"
         + Markdown.Table(["option", "meaning"], Own().Select(option => new[] { $"`{option.Name} {option.HelpName}`", option.Description ?? "" }));
 
