@@ -210,7 +210,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
             await _app.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(Soon);
             Http.BaseAddress = new Uri(_app.Urls.First());
             Grpc = GrpcChannel.ForAddress(_app.Urls.Last());
-            LegacyTableApi.BaseAddress = _app.Services.GetServices<Microsoft.Extensions.Hosting.IHostedService>().OfType<Hosting.OlderService>()
+            LegacyTableApi.BaseAddress = _app.Services.GetServices<Microsoft.Extensions.Hosting.IHostedService>().OfType<Hosting.LegacyService>()
                 .Single().Addresses.Single();
         }
 

@@ -78,7 +78,7 @@ public static class ActorClusterServices
         services.AddHostedService<BackgroundCollections>();
 
         // Services stop in reverse order, and the requests of both servers need the node. HttpService starts in an earlier phase.
-        services.AddHostedService<ClusterNodeService>().AddHostedService<HttpService>().AddHostedService<OlderService>();
+        services.AddHostedService<ClusterNodeService>().AddHostedService<HttpService>().AddHostedService<LegacyService>();
         services.AddHostedService(static provider => provider.GetRequiredService<ApplicationReadiness>());
         ProtoActorServices.AddShutdownTo(services);
         return services.AddHostedService<DataDirectoryWatches>(); // after the node, which creates the directory

@@ -2,7 +2,7 @@ using ActorCluster.Admin;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
-using ActorCluster.Web.Older;
+using ActorCluster.Web.Legacy;
 
 namespace ActorCluster.Hosting;
 

@@ -1,4 +1,4 @@
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>
 /// Emulates the single Raft group of the legacy stores with the group of the first partition. That partition's leader is reported as the leader,

@@ -6,7 +6,7 @@ using ActorCluster.Web.Input;
 using ActorCluster.Web.Keys;
 using Google.Protobuf;
 
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>Serves /set, /get, /delete and /health of the legacy key-value API. It shares its keys with /v1/kv.</summary>
 /// <param name="kv">Executes requests.</param>
@@ -17,7 +17,7 @@ namespace ActorCluster.Web.Older;
 /// <param name="deadlines">Creates request deadlines.</param>
 /// <param name="timeout">The request timeout.</param>
 sealed class KeyStoreApi(
-    IKvOperations kv, IStoreGroup group, OlderPlaces places, OlderPlaces raft, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout) : IOlderApi
+    IKvOperations kv, IStoreGroup group, LegacyAddresses places, LegacyAddresses raft, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout) : ILegacyApi
 {
     public async Task AnswerAsync(HttpContext http)
     {

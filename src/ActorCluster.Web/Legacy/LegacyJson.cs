@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using ActorCluster.Protocol;
 using ActorCluster.Web.Input;
 
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>Reads and writes the bodies of the legacy APIs.</summary>
 static class LegacyJson

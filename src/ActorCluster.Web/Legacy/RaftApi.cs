@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>
 /// Serves /raft/status and the two Raft RPCs of the legacy key-value store. ActorCluster runs Raft on another port, so a caller of these RPCs is not
@@ -13,7 +13,7 @@ namespace ActorCluster.Web.Older;
 /// <param name="bodies">The memory budget for request bodies.</param>
 /// <param name="deadlines">Creates request deadlines.</param>
 /// <param name="timeout">The request timeout.</param>
-sealed class RaftApi(IStoreGroup group, OlderPlaces places, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout) : IOlderApi
+sealed class RaftApi(IStoreGroup group, LegacyAddresses places, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout) : ILegacyApi
 {
     static readonly string[] OfVotes = ["term", "lastLogIndex", "lastLogTerm"];
     static readonly string[] OfAppends = ["term", "prevLogIndex", "prevLogTerm", "leaderCommit"];

@@ -9,7 +9,7 @@ using ActorCluster.Web.Input;
 using ActorCluster.Web.Keys;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>Implements the HTTP API of the legacy table store on top of ActorCluster's tables.</summary>
 /// <param name="node">Provides the tables.</param>
@@ -18,8 +18,8 @@ namespace ActorCluster.Web.Older;
 /// <param name="bodies">The memory budget for request bodies.</param>
 /// <param name="deadlines">Creates request deadlines.</param>
 /// <param name="timeout">The request timeout.</param>
-sealed class TableStoreApi(IKvOperations node, IStoreGroup group, OlderPlaces places, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout)
-    : IOlderApi
+sealed class TableStoreApi(IKvOperations node, IStoreGroup group, LegacyAddresses places, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout)
+    : ILegacyApi
 {
     /// <summary>The offset of the Raft port that responses report. Legacy clients add 100 to that port to find the HTTP port.</summary>
     const int RaftDistance = -100;

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using ActorCluster.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.V1;
-using ActorCluster.Web.Older;
+using ActorCluster.Web.Legacy;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -129,8 +129,8 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
     public async Task The_legacy_APIs_require_a_token_and_its_role()
     {
         var (node, place) = (cluster.Nodes[0], new HostPort("127.0.0.1", 0));
-        var places = new OlderPlaces(place, place, false);
-        var older = new OlderApis(
+        var places = new LegacyAddresses(place, place, false);
+        var older = new LegacyApis(
             new NodeOperations(node),
             new NodeStoreGroup(node, new ActorClusterOptions { Name = "n1" }),
             MemoryBudget.OfProcess(),
@@ -140,9 +140,9 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
         await TryAsync(
             older.Tables(places), ["GET /status", "POST /get-item", "POST /query-items"], ["POST /create-table", "POST /put-item", "POST /other"]);
 
-        async Task TryAsync(IOlderApi api, string[] reads, string[] writes)
+        async Task TryAsync(ILegacyApi api, string[] reads, string[] writes)
         {
-            await using var server = new OlderServer(
+            await using var server = new LegacyServer(
                 api, place, tls: null, MemoryBudget.OfProcess(), TimeProvider.System, NullLoggerFactory.Instance, node.Access.Guard);
             await server.StartAsync(default);
             foreach (var route in (string[])[.. reads, .. writes])

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Web.Keys;
-using ActorCluster.Web.Older;
+using ActorCluster.Web.Legacy;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.Node.Tests.Older;
@@ -12,7 +12,7 @@ sealed class KnownGroup : IStoreGroup, IAsyncDisposable
     static readonly StoreNode N1 = new("n1", "10.0.0.1:8080");
 
     readonly JumpingTime _time = new();
-    readonly List<OlderServer> _servers = [];
+    readonly List<LegacyServer> _servers = [];
 
     public StoreGroup Group { get; set; } = new(
         N1, [new StoreNode("n2", "10.0.0.2:8080") { Log = (8, 7) }, new StoreNode("n3", "10.0.0.3:8080")], N1, "leader", 4)
@@ -42,14 +42,14 @@ sealed class KnownGroup : IStoreGroup, IAsyncDisposable
     public async Task<HttpClient> ServeAsync(string what, IKvOperations kv, MemoryBudget? memory = null)
     {
         memory ??= MemoryBudget.OfProcess();
-        var apis = new OlderApis(kv, this, memory, _time);
+        var apis = new LegacyApis(kv, this, memory, _time);
         var api = what switch
         {
             "keys" => apis.Keys(PlacesAt(8081), PlacesAt(9081), WaitTimeout),
             "raft" => apis.Raft(PlacesAt(9081)),
             _ => apis.Tables(PlacesAt(8100)),
         };
-        var server = new OlderServer(api, Anywhere, null, memory, TimeProvider.System, NullLoggerFactory.Instance);
+        var server = new LegacyServer(api, Anywhere, null, memory, TimeProvider.System, NullLoggerFactory.Instance);
         _servers.Add(server);
         await server.StartAsync(CancellationToken.None);
         return new HttpClient { BaseAddress = server.Addresses[0] };
@@ -60,5 +60,5 @@ sealed class KnownGroup : IStoreGroup, IAsyncDisposable
         foreach (var server in _servers) await server.DisposeAsync();
     }
 
-    static OlderPlaces PlacesAt(int port) => new(new HostPort("127.0.0.1", port), new HostPort("127.0.0.1", 8080), isTls: false);
+    static LegacyAddresses PlacesAt(int port) => new(new HostPort("127.0.0.1", port), new HostPort("127.0.0.1", 8080), isTls: false);
 }

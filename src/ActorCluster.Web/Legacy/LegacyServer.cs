@@ -7,7 +7,7 @@ using ActorCluster.Protocol.Access;
 using ActorCluster.Web.Access;
 using Proto.Remote.GrpcNet;
 
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>
 /// Serves a legacy API on a dedicated port. It gives every request an id and a log line, and turns a handler's exception into an error response.
@@ -20,8 +20,8 @@ namespace ActorCluster.Web.Older;
 /// <param name="logs">The server's logger factory.</param>
 /// <param name="guard">Requires an unrestricted token, sent as for the HTTP API. Null allows every caller.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class OlderServer(
-    IOlderApi api, HostPort listen, TlsOptions? tls, MemoryBudget memory, TimeProvider time, ILoggerFactory logs, AccessGuard? guard = null)
+public sealed partial class LegacyServer(
+    ILegacyApi api, HostPort listen, TlsOptions? tls, MemoryBudget memory, TimeProvider time, ILoggerFactory logs, AccessGuard? guard = null)
     : HttpFrontDoor(listen, tls, memory, time, logs)
 {
     readonly ILogger _log = logs.CreateLogger(api.GetType());
@@ -80,7 +80,7 @@ public sealed partial class OlderServer(
 
 /// <summary>The request handler of a legacy API. It may throw exceptions.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOlderApi
+public interface ILegacyApi
 {
     Task AnswerAsync(HttpContext http);
 }

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Web.Keys;
 
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>Creates the legacy APIs, which are thin layers over a node's regular operations.</summary>
 /// <param name="node">The key and table operations.</param>
@@ -9,7 +9,7 @@ namespace ActorCluster.Web.Older;
 /// <param name="memory">The node's memory budget.</param>
 /// <param name="time">The node's time provider.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OlderApis(IKvOperations node, IStoreGroup group, MemoryBudget memory, TimeProvider time)
+public sealed class LegacyApis(IKvOperations node, IStoreGroup group, MemoryBudget memory, TimeProvider time)
 {
     /// <summary>The commit timeout of the legacy key-value store.</summary>
     static readonly TimeSpan KeysTimeout = TimeSpan.FromSeconds(2);
@@ -21,12 +21,12 @@ public sealed class OlderApis(IKvOperations node, IStoreGroup group, MemoryBudge
     /// <param name="places">The nodes' addresses for this API.</param>
     /// <param name="raft">The nodes' addresses for <see cref="Raft"/>.</param>
     /// <param name="timeout">The request timeout, or null for two seconds.</param>
-    public IOlderApi Keys(OlderPlaces places, OlderPlaces raft, TimeSpan? timeout = null) =>
+    public ILegacyApi Keys(LegacyAddresses places, LegacyAddresses raft, TimeSpan? timeout = null) =>
         new KeyStoreApi(node, group, places, raft, memory.Bodies, _deadlines, timeout ?? KeysTimeout);
 
     /// <param name="places">The nodes' addresses for this API.</param>
-    public IOlderApi Raft(OlderPlaces places) => new RaftApi(group, places, memory.Bodies, _deadlines, KeysTimeout);
+    public ILegacyApi Raft(LegacyAddresses places) => new RaftApi(group, places, memory.Bodies, _deadlines, KeysTimeout);
 
     /// <param name="places">The nodes' addresses for this API.</param>
-    public IOlderApi Tables(OlderPlaces places) => new TableStoreApi(node, group, places, memory.Bodies, _deadlines, TablesTimeout);
+    public ILegacyApi Tables(LegacyAddresses places) => new TableStoreApi(node, group, places, memory.Bodies, _deadlines, TablesTimeout);
 }

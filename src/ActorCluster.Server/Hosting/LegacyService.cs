@@ -1,5 +1,5 @@
 using ActorCluster.Client.Hosting;
-using ActorCluster.Web.Older;
+using ActorCluster.Web.Legacy;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -7,15 +7,15 @@ using Microsoft.Extensions.Options;
 namespace ActorCluster.Hosting;
 
 /// <summary>Serves the configured legacy APIs, each on its own port, while the node runs.</summary>
-sealed partial class OlderService(ClusterNode node, IOptions<ActorClusterOptions> options, IServiceProvider services, ILoggerFactory logs)
+sealed partial class LegacyService(ClusterNode node, IOptions<ActorClusterOptions> options, IServiceProvider services, ILoggerFactory logs)
     : IHostedService, IAsyncDisposable
 {
     /// <summary>The default offset from the key-value port to the Raft status port.</summary>
     const int RaftDistance = 1000;
 
-    readonly ILogger _log = logs.CreateLogger<OlderService>();
+    readonly ILogger _log = logs.CreateLogger<LegacyService>();
     readonly TimeProvider _time = NodeApi.TimeOf(services);
-    readonly List<OlderServer> _servers = [];
+    readonly List<LegacyServer> _servers = [];
 
     /// <summary>Gets the listening addresses of the enabled APIs, in the order keys, Raft, tables. Available after startup.</summary>
     public IReadOnlyList<Uri> Addresses => [.. _servers.Select(s => s.Addresses[0])];
@@ -24,7 +24,7 @@ sealed partial class OlderService(ClusterNode node, IOptions<ActorClusterOptions
     {
         var wanted = options.Value;
         if (!wanted.Storage) return;
-        var apis = new OlderApis(new NodeOperations(node), new NodeStoreGroup(node, wanted), node.Memory, _time);
+        var apis = new LegacyApis(new NodeOperations(node), new NodeStoreGroup(node, wanted), node.Memory, _time);
         if (HostPort.TryParse(wanted.LegacyKeyValueApi, out var keys))
         {
             var raft = HostPort.TryParse(wanted.LegacyRaftApi, out var named)
@@ -51,12 +51,12 @@ sealed partial class OlderService(ClusterNode node, IOptions<ActorClusterOptions
         foreach (var server in _servers) await server.DisposeAsync().ConfigureAwait(false);
     }
 
-    OlderPlaces PlacesOf(HostPort listen) =>
+    LegacyAddresses PlacesOf(HostPort listen) =>
         new(listen, HostPort.TryParse(options.Value.AdvertisedHttp, out var http) ? http : default, node.HttpTls is not null);
 
-    async Task ServeAsync(string what, IOlderApi api, HostPort listen, CancellationToken ct)
+    async Task ServeAsync(string what, ILegacyApi api, HostPort listen, CancellationToken ct)
     {
-        var server = new OlderServer(api, listen, node.HttpTls, node.Memory, _time, logs, node.Access.Guard)
+        var server = new LegacyServer(api, listen, node.HttpTls, node.Memory, _time, logs, node.Access.Guard)
         {
             Origins = node.Access.EnforcedOrigins,
         };

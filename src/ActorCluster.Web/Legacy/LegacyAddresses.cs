@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorCluster.Web.Older;
+namespace ActorCluster.Web.Legacy;
 
 /// <summary>
 /// Computes the addresses at which nodes serve a legacy API. Nodes advertise only their HTTP API, so the offset between the two ports must be the
@@ -10,7 +10,7 @@ namespace ActorCluster.Web.Older;
 /// <param name="ownHttp">The advertised address of this node's HTTP API.</param>
 /// <param name="isTls">Whether the API uses TLS.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OlderPlaces(HostPort own, HostPort ownHttp, bool isTls)
+public sealed class LegacyAddresses(HostPort own, HostPort ownHttp, bool isTls)
 {
     readonly int _distance = own.Port - ownHttp.Port;
 
