@@ -39,7 +39,7 @@ public static class GrainServices
                     nameof(assemblies)));
             }
 
-            foreach (var type in found) services.AddSingleton(new GrainClass(GrainKindName.Of(type), type, null) { IsScanned = true });
+            foreach (var type in found) services.AddSingleton(new GrainClass(GrainKindName.Of(type), type, null));
             foreach (var type in skipped) services.AddSingleton(type);
         }
 

@@ -11,11 +11,7 @@ namespace ActorCluster.Hosting;
 /// <param name="Kind">Its kind, or null if the kind must be chosen from the class's several interfaces.</param>
 /// <param name="Type">The class.</param>
 /// <param name="Options">The options of the kind.</param>
-sealed record GrainClass(string? Kind, Type Type, GrainKindOptions? Options)
-{
-    /// <summary>Whether the class was found in an assembly rather than named by the application.</summary>
-    public bool IsScanned { get; init; }
-}
+sealed record GrainClass(string? Kind, Type Type, GrainKindOptions? Options);
 
 /// <summary>The grain kinds that an application hosts. The node reads them when it starts.</summary>
 /// <param name="services">The application's services.</param>
@@ -113,26 +109,18 @@ sealed partial class HostedKinds(IServiceProvider services, IEnumerable<GrainCla
     /// </summary>
     async Task AddUnnamedAsync(Type type, List<GrainClass> registrations)
     {
-        try
-        {
-            var kinds = GrainKindName.KindsOf(type).ToList();
-            var named = replicated.Names.Concat(_plainClasses.Keys).FirstOrDefault(kind => ClassOf(kind) == type);
-            var shared = classes.Where(c => c.Kind is null && c.Type != type)
-                .SelectMany(c => GrainKindName.KindsOf(c.Type)).ToHashSet(StringComparer.Ordinal);
-            var kind = named ?? kinds.Find(k => !shared.Contains(k) && replicated.WhyTaken(k) is null && !_plain.Exists(p => p.Name == k))
-                ?? throw new InvalidOperationException(
-                    $"{type} cannot be hosted: the kinds of its interfaces ({string.Join(", ", kinds)}) are reserved or shared with other classes. "
-                    + "Add [Grain(\"kind\")] to the class.");
-            foreach (var registration in registrations) await AddAsync(kind, type, registration.Options);
-            if (named is not null || kinds.Count == 1) return;
-            replicated.MarkInferred(kind);
-            LogInferred(type, string.Join(", ", kinds), kind);
-        }
-        catch (Exception e) when (registrations.TrueForAll(r => r.IsScanned))
-        {
-            // Earlier releases skipped such a class, and an application that started with them must still start.
-            ReportNotHosted(type, e is InvalidOperationException ? e.Message : $"{type} cannot be hosted: {e.Message}");
-        }
+        var kinds = GrainKindName.KindsOf(type).ToList();
+        var named = replicated.Names.Concat(_plainClasses.Keys).FirstOrDefault(kind => ClassOf(kind) == type);
+        var shared = classes.Where(c => c.Kind is null && c.Type != type)
+            .SelectMany(c => GrainKindName.KindsOf(c.Type)).ToHashSet(StringComparer.Ordinal);
+        var kind = named ?? kinds.Find(k => !shared.Contains(k) && replicated.WhyTaken(k) is null && !_plain.Exists(p => p.Name == k))
+            ?? throw new InvalidOperationException(
+                $"{type} cannot be hosted: the kinds of its interfaces ({string.Join(", ", kinds)}) are reserved or shared with other classes. "
+                + "Add [Grain(\"kind\")] to the class.");
+        foreach (var registration in registrations) await AddAsync(kind, type, registration.Options);
+        if (named is not null || kinds.Count == 1) return;
+        replicated.MarkInferred(kind);
+        LogInferred(type, string.Join(", ", kinds), kind);
     }
 
     void ReportNotHosted(Type type, string reason)

@@ -107,6 +107,7 @@ public sealed class GrainRegistrationTests : IDisposable
     {
         Assert.Matches("OtherJar.*'jar'.*SimpleJar", await FailureOfAsync(s => s.AddGrains(AssemblyOf(typeof(SimpleJar), typeof(OtherJar)))));
         Assert.Matches(@"ReservedGrain.*reserved.*\[Grain", await FailureOfAsync(s => s.AddGrain<ReservedGrain>()));
+        Assert.Matches("NeedyContainer.*System.Uri", await FailureOfAsync(s => s.AddGrains(AssemblyOf(typeof(ScrewLid), typeof(NeedyContainer)))));
         Assert.Matches("SimpleJar.*different options", await FailureOfAsync(s => s
             .AddGrain<SimpleJar>(new GrainKindOptions { MaxCalls = 1 })
             .AddGrain<SimpleJar>(new GrainKindOptions { MaxCalls = 2 })));
@@ -123,7 +124,6 @@ public sealed class GrainRegistrationTests : IDisposable
     [Theory]
     [InlineData(typeof(StatelessJar), "does not derive from Grain<TState>")]
     [InlineData(typeof(GenericJar<>), "it is generic")]
-    [InlineData(typeof(NeedyContainer), "System.Uri")]
     public async Task A_class_that_cannot_be_hosted_is_reported_at_startup_and_to_its_callers(Type type, string cause)
     {
         await using var app = await Of(s => s.AddGrains(AssemblyOf(typeof(ScrewLid), type))).StartAsync();
