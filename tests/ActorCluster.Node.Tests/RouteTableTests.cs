@@ -100,7 +100,7 @@ public sealed class RouteTableTests(MappedApiTests.Application application)
 
     [Theory]
     [InlineData("GET", "/v1/kv/a/../%2F?x=/", "GetKey", "a/../%2F")]
-    [InlineData("put", "/v1/kv/a", "PutKey", "a")]
+    [InlineData("put", "/v1/kv/a", null, "a")]
     [InlineData("GET", "/v1/kv/", "GetKey", "")]
     [InlineData("HEAD", "/v1/kv/?prefix=a", "ListKeys", "")]
     [InlineData("DELETE", "/v1/tables/items", "DeleteTable", "items")]

@@ -11,8 +11,8 @@ namespace ActorCluster.Web.Description;
 /// <summary>Declares the routes of <see cref="AccessHandler"/>, <see cref="SessionHandler"/> and <see cref="SignInHandler"/>.</summary>
 static class AccessRoutes
 {
-    static readonly RouteGroup Tokens = new("Tokens", 400, 401, 403, 503, 504) { MethodComparison = StringComparison.Ordinal };
-    static readonly RouteGroup Sessions = new("Tokens", 401) { MethodComparison = StringComparison.Ordinal };
+    static readonly RouteGroup Tokens = new("Tokens", 400, 401, 403, 503, 504);
+    static readonly RouteGroup Sessions = new("Tokens", 401);
 
     public static HttpResource[] Declare() =>
     [

@@ -14,7 +14,7 @@ static class DeadLetterRoutes
     const string Path = DeadLettersHandler.Path;
     const string Rights = "With tokens, it requires an operator.";
 
-    static readonly RouteGroup Letters = new("Dead letters", 400, 401, 403, 503, 504) { MethodComparison = StringComparison.Ordinal };
+    static readonly RouteGroup Letters = new("Dead letters", 400, 401, 403, 503, 504);
 
     public static HttpResource[] Declare() =>
     [

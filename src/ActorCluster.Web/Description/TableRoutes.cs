@@ -15,7 +15,7 @@ static class TableRoutes
     const string Values = "A JSON object with the values of the expression: `{\"most\":5}` defines `:most`.";
 
     static readonly RouteGroup Tables =
-        new("Tables", 400, 503, 504) { BudgetsResponses = true, ServesHead = false, MethodComparison = StringComparison.Ordinal };
+        new("Tables", 400, 503, 504) { BudgetsResponses = true, ServesHead = false };
 
     public static HttpResource[] Declare() =>
     [

@@ -12,7 +12,7 @@ namespace ActorCluster.Web.Description;
 /// <summary>Declares the routes of <see cref="TransferHandler"/>.</summary>
 static class TransferRoutes
 {
-    static readonly RouteGroup Transfer = new("Export and import", 400, 401, 403, 404, 503, 504) { MethodComparison = StringComparison.Ordinal };
+    static readonly RouteGroup Transfer = new("Export and import", 400, 401, 403, 404, 503, 504);
 
     public static HttpResource[] Declare() =>
     [

@@ -51,10 +51,10 @@ sealed class HttpResource(RouteGroup group, RequiredRight? right, params string[
     /// <summary>Returns the route that serves a method, or null.</summary>
     public HttpRoute? RouteFor(string method)
     {
-        if (group.ServesHead && method.Equals(HttpMethods.Head, group.MethodComparison)) method = HttpMethods.Get;
+        if (group.ServesHead && method == HttpMethods.Head) method = HttpMethods.Get;
         foreach (var route in _routes)
         {
-            if (method.Equals(route.Method, group.MethodComparison)) return route;
+            if (method == route.Method) return route;
         }
 
         return null;

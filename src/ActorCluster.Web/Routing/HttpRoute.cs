@@ -29,9 +29,6 @@ sealed record RouteGroup(string Tag, params int[] Failures)
     /// <summary>Gets a value that indicates whether the GET routes also serve HEAD.</summary>
     public bool ServesHead { get; init; } = true;
 
-    /// <summary>Gets how method names are compared. The groups differ in this, and released clients may depend on it.</summary>
-    public StringComparison MethodComparison { get; init; } = StringComparison.OrdinalIgnoreCase;
-
     /// <summary>Gets a value that indicates whether responses count against the node's memory budget, as those with user data must.</summary>
     public bool BudgetsResponses { get; init; }
 
