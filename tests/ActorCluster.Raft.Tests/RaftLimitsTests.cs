@@ -30,7 +30,7 @@ public sealed class RaftLimitsTests
     [Fact]
     public void A_receiver_accepts_the_chunks_of_a_snapshot()
     {
-        Assert.Equal(1024 * 1024, RaftLimits.ChunkBytes(new SnapshotOptions { ChunkBytes = int.MaxValue }));
+        Refuses(() => RaftLimits.ChunkBytes(new SnapshotOptions { ChunkBytes = 1024 * 1024 + 1 }), "ChunkBytes (1048577)", "(1048576)");
         Refuses(() => RaftLimits.ChunkBytes(new SnapshotOptions { ChunkBytes = 0 }), "ChunkBytes", "'1'");
     }
 

@@ -87,12 +87,13 @@ static class RaftLimits
             links.FrameBytes + MessageBytes, "FrameBytes plus one append message", links.MaxFrameBytes, "MaxFrameBytes",
             "a follower would reject messages from its leader");
 
-    /// <summary>Returns the chunk size for sending snapshots: the configured size, capped at what a receiver accepts.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The configured size is less than one byte.</exception>
+    /// <summary>Validates and returns the chunk size for sending snapshots.</summary>
+    /// <exception cref="ArgumentException">The size is less than one byte, or more than a receiver accepts.</exception>
     public static int ChunkBytes(SnapshotOptions snapshots)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(snapshots.ChunkBytes, 1);
-        return Math.Min(snapshots.ChunkBytes, SnapshotChunkBytes);
+        AtMost(snapshots.ChunkBytes, "ChunkBytes", SnapshotChunkBytes, "SnapshotChunkBytes", "a receiver would reject the chunks");
+        return snapshots.ChunkBytes;
     }
 
     static void AtMost(long value, string name, long limit, string limitName, string otherwise)

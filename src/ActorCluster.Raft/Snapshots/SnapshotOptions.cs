@@ -5,9 +5,7 @@ namespace ActorCluster.Raft.Snapshots;
 /// <summary>The settings for sending and receiving snapshots, shared by all groups of a node.</summary>
 public sealed record SnapshotOptions
 {
-    /// <summary>
-    /// The content bytes per chunk. A value above <see cref="RaftLimits.SnapshotChunkBytes"/> is capped at that limit, with a warning.
-    /// </summary>
+    /// <summary>The content bytes per chunk, at most <see cref="RaftLimits.SnapshotChunkBytes"/>.</summary>
     public int ChunkBytes { get; init; } = 256 * 1024;
 
     /// <summary>The maximum content bytes that the node sends per second, or 0 for no limit.</summary>

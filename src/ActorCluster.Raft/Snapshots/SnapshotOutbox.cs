@@ -21,7 +21,7 @@ sealed partial class SnapshotOutbox(
     TimeProvider time,
     ILogger logger)
 {
-    readonly int _chunkBytes = ChunkBytesOf(options, logger);
+    readonly int _chunkBytes = RaftLimits.ChunkBytes(options);
     readonly SemaphoreSlim _turns = new(options.MaxSent);
     readonly SnapshotThrottle _throttle = new(options.BytesPerSecond, time);
 
@@ -170,17 +170,6 @@ sealed partial class SnapshotOutbox(
         (meta.SizeBytes, meta.FilesBytes) = ((ulong)content.Length, 0);
         return (meta, content);
     }
-
-    /// <summary>Caps the chunk size with a warning instead of failing, because existing programs may predate the size check.</summary>
-    static int ChunkBytesOf(SnapshotOptions options, ILogger logger)
-    {
-        var bytes = RaftLimits.ChunkBytes(options);
-        if (bytes < options.ChunkBytes) LogLargeChunks(logger, options.ChunkBytes, bytes);
-        return bytes;
-    }
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "SnapshotOptions.ChunkBytes ({Asked}) exceeds the size that receivers accept; using {Taken}")]
-    static partial void LogLargeChunks(ILogger logger, int asked, int taken);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "group {Group}: sending a snapshot to {To} failed and will be retried: {Reason}")]
     static partial void LogFailed(ILogger logger, Exception error, GroupId group, NodeUid to, string reason);
