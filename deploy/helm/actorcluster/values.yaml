@@ -131,8 +131,6 @@ applicationNodes:
   tlsSecretName: ""
   # A Secret whose key "token" has a token of the role application. By default, the nodes use application.token of tokens.secretName.
   tokenSecretName: ""
-  # Set this while your image uses ActorCluster 0.5.0, or with insecure, any release before 0.8.0. Those reject some of the chart's settings.
-  olderImage: false
 
   autoscaling:
     enabled: false

@@ -56,15 +56,13 @@ the release uses server-side apply and the autoscaler has taken the field by cha
 - { name: DOTNET_SHUTDOWNTIMEOUTSECONDS, value: "{{ include "actorcluster.applicationStopSeconds" . }}" }
 {{- include "actorcluster.zoneAndTlsVariables" . }}
 {{- $token := include "actorcluster.applicationToken" . | fromYaml }}
-{{- if and $token $nodes.olderImage }}
-- { name: ActorCluster__ApplicationToken, valueFrom: { secretKeyRef: { name: {{ quote $token.name }}, key: {{ $token.key }} } } }
-{{- else if $token }}
+{{- if $token }}
 - { name: ActorCluster__ApplicationTokenFile, value: /token/token }
 {{- end }}
-{{- if and .Values.insecure (not $nodes.olderImage) }}
+{{- if .Values.insecure }}
 - { name: ActorCluster__Insecure, value: "true" }
 {{- end }}
-{{- if not (or $nodes.olderImage (keys $nodes.settings | join " " | lower | splitList " " | has "claimskinds")) }}
+{{- if not (keys $nodes.settings | join " " | lower | splitList " " | has "claimskinds") }}
 - { name: ActorCluster__ClaimsKinds, value: "true" }
 {{- end }}
 {{- if and .Values.tokens.required (not (keys $nodes.settings | join " " | lower | splitList " " | has "tokens")) }}

@@ -27,7 +27,6 @@ ACCEPTED = {
     "serviceAccount.name=mine,zones.kubectlImage=kubectl:1.34.3": 'serviceAccountName: "mine"',
     f"{NODES},applicationNodes.shutdownSeconds=60": "terminationGracePeriodSeconds: 130",
     TOKENS: "ActorCluster__ApplicationTokenFile, value: /token/token",
-    f"{TOKENS},applicationNodes.olderImage=true": 'secretKeyRef: { name: "token", key: token }',
     f"{NODES},applicationNodes.olderImage=false": 'ActorCluster__ClaimsKinds, value: "true"',
     f"{SCALED},applicationNodes.autoscaling.cpuPercent=50,image.pullSecrets={{registry}}": "averageUtilization: 50",
     NODES: 'readinessProbe: { httpGet: {"path":"/health/ready"',
@@ -47,7 +46,6 @@ ADDED = {
     "tokens.secretName=,insecure=true": 'ActorCluster__Insecure, value: "true"',
     "tls.http=true": 'ActorCluster__HttpTls, value: "on"',
     f"{NODES},tokens.required=true": "items: [{ key: application.token, path: token }]",
-    f"{NODES},applicationNodes.olderImage=true": 'secretKeyRef: { name: "secret", key: application.token }',
     f"{MIRROR},backup.url=s3://bucket,mirror.podLabels.identity=reports": '"identity":"reports"',
     f"{MIRROR},backup.url=s3://bucket,mirror.env[0].name=AWS_REGION,mirror.env[0].value=eu-west-1": '"name":"AWS_REGION"',
 }
@@ -95,6 +93,7 @@ REJECTED = {
     f"{SCALED},applicationNodes.autoscaling.minReplicas=11": "above maxReplicas",
     f"{SCALED},applicationNodes.autoscaling.minReplicas=0": "cannot start the first pod",
     KEDA: "keda.labels.application",
+    f"{NODES},applicationNodes.olderImage=true": "/applicationNodes/olderImage",
     "http.readinessPath=ready": "/http/readinessPath",
     "envFrom[0].prefix=ActorCluster__": "Put node settings under settings",
     f"{NODES},applicationNodes.envFrom[0].prefix=ActorCluster__": "Use applicationNodes.settings",
