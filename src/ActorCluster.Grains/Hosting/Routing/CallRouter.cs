@@ -6,7 +6,6 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -40,56 +39,39 @@ sealed class CallRouter(
         var request = attempt.Request;
         if (hosts.OptionsOf(request.Kind).IsWorker) return await CallWorkerAsync(attempt, cancellation);
 
-        var isRemote = attempt.From is { } from && from.Address != system.Address;
         // A handler may run for longer than the request timeout, so only the caller's deadline applies.
         attempt.Deadline = _dispatcher.Deadline(TimeSpan.FromMilliseconds(attempt.TimeLeftMs));
+        var isRemote = attempt.From is { } from && from.Address != system.Address;
         if (request.IsDirect && TryCallGuest(attempt, isRemote)) return null;
 
-        // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
-        var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
+        // Every other call needs this node to lead the grain's partition.
+        var admission = Admit(request);
         if (admission.IsRejected) return Fail(admission.Failure);
-        if (attempt.Calls is not null && CheckSession(admission.Replica, request) is { } expired) return Fail(expired);
+        if (CheckSession(attempt, admission.Replica) is { } expired) return Fail(expired);
 
-        var active = directory.Find(request.Kind, request.Identity, admission.Term);
+        // An in-memory grain has no commit that would reveal a deposed leader.
         if (attempt.Calls is { ConfirmsFirst: true })
         {
-            var (version, unconfirmed) =
-                await EarlyConfirmation.StartAsync(admission.Replica, request.Kind, request.Identity, isRemote, attempt.Deadline);
-            if (unconfirmed is not null) return Fail(unconfirmed);
-
-            attempt.ConfirmedVersion = version;
-            // The confirmation may belong to a later term, in which the activations of this one have ended.
-            admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
+            admission = Readmit(attempt, await ConfirmAsync(attempt, admission.Replica, continuesInline: isRemote));
             if (admission.IsRejected) return Fail(admission.Failure);
-
-            active = directory.Find(request.Kind, request.Identity, admission.Term);
-        }
-        else if (EarlyConfirmation.IsRemoteRead(request, active, hosts))
-        {
-            // A write could overtake a read that waited here.
-            attempt.Confirmation =
-                EarlyConfirmation.StartAsync(admission.Replica, request.Kind, request.Identity, continuesInline: true, attempt.Deadline).AsTask();
         }
 
-        if (losses.Admit(request, out var claim) is { } suspected) return Fail(suspected);
-        attempt.Claim = claim;
+        var active = directory.Find(request.Kind, request.Identity, admission.Term);
+        StartConfirmingRead(attempt, active, admission.Replica);
+        if (CheckLosses(attempt) is { } suspected) return Fail(suspected);
+
         var isReplicated = active is not null || finder.IsReplicated(request.Kind);
         attempt.Activation = active?.Pid;
         if (attempt.Activation is null && await ActivateAsync(attempt, isReplicated, admission.Term, admission.Partition) is { } rejection)
             return await UnlessStartedAsync(attempt, rejection);
+
         if (Transactions.Methods.StartsOne(request)) return await RunTransactionAsync(attempt, isRemote);
 
-        // A new leader has applied its log by the time that it has an activation.
-        if (request.Call.Session is { IdempotencyKey.Length: > 0 } keyed) request.Call.KeyedRun = admission.Replica.FindRun(keyed);
-
-        // The continuation of a caller in this process is application code, which must not run in a mailbox.
-        attempt.ResumesElsewhere = !isRemote && request.Call.Transaction is null && node.Scheduler.HasThreads;
+        PrepareCall(attempt, admission.Replica, isRemote);
+        // A plain actor knows no attempts, so the router waits for its reply.
         if (!isReplicated) return await FollowUpAsync(attempt, await AskAsync(system, attempt.Activation!, request.Call, attempt.Deadline));
 
-        if (active?.DirectAddress is { } host && node.Capability >= Capabilities.DirectCalls) attempt.DirectAddress = host;
-        attempt.AwaitReply();
-        // The thread of a local caller has that caller's ambient values, which the activation must not capture.
-        if (!isRemote || active?.Inbox?.TryReceive(attempt) != true) system.Root.Send(attempt.Activation!, attempt);
+        Deliver(attempt, active, isRemote);
         return null;
     }
 
@@ -166,14 +148,66 @@ sealed class CallRouter(
         return reply.Failure is { NeedsTransaction: true } ? await Transactions.Methods.RunAsync(request) : reply;
     }
 
+    /// <summary>The memory budget is checked at commit, because only the turn's result shows whether the call writes.</summary>
+    AdmissionResult Admit(CallGrain request) => _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
+
     /// <summary>
     /// The commit would find an expired session only after the handler has run. A retry is looked up in the log anyway, and an in-memory grain
     /// continues without its session.
     /// </summary>
-    Failure? CheckSession(PartitionReplica replica, CallGrain request)
+    Failure? CheckSession(CallAttempt attempt, PartitionReplica replica)
     {
-        if (request.Call is not { IsFirstOrdinaryAttempt: true, Session: { } session }) return null;
+        var request = attempt.Request;
+        if (attempt.Calls is null || request.Call is not { IsFirstOrdinaryAttempt: true, Session: { } session }) return null;
         return replica.CheckSession(session.SessionId) is { } expired && !hosts.IsInMemory(request.Kind) ? expired : null;
+    }
+
+    static ValueTask<(ulong Version, Failure? Failure)> ConfirmAsync(CallAttempt attempt, PartitionReplica replica, bool continuesInline) =>
+        EarlyConfirmation.StartAsync(replica, attempt.Request.Kind, attempt.Request.Identity, continuesInline, attempt.Deadline);
+
+    /// <summary>Admits a call again, because its confirmation may belong to a later term, in which the earlier activations have ended.</summary>
+    AdmissionResult Readmit(CallAttempt attempt, (ulong Version, Failure? Failure) confirmation)
+    {
+        if (confirmation.Failure is not null) return new AdmissionResult(confirmation.Failure);
+
+        attempt.ConfirmedVersion = confirmation.Version;
+        return Admit(attempt.Request);
+    }
+
+    /// <summary>Confirms a read for an activation on another node. The call does not wait for the result, or a write could overtake it.</summary>
+    void StartConfirmingRead(CallAttempt attempt, Activation? active, PartitionReplica replica)
+    {
+        if (attempt.Calls is not { ConfirmsFirst: true } && EarlyConfirmation.IsRemoteRead(attempt.Request, active, hosts))
+            attempt.Confirmation = ConfirmAsync(attempt, replica, continuesInline: true).AsTask();
+    }
+
+    /// <summary>Returns why a call that may have crashed a node must not run now. Otherwise the attempt has its turn among such calls.</summary>
+    Failure? CheckLosses(CallAttempt attempt)
+    {
+        if (losses.Admit(attempt.Request, out var claim) is { } suspected) return suspected;
+
+        attempt.Claim = claim;
+        return null;
+    }
+
+    /// <summary>Completes a call that has its activation.</summary>
+    void PrepareCall(CallAttempt attempt, PartitionReplica replica, bool isRemote)
+    {
+        var call = attempt.Request.Call;
+        // A new leader has applied its log by the time that it has an activation.
+        if (call.Session is { IdempotencyKey.Length: > 0 } keyed) call.KeyedRun = replica.FindRun(keyed);
+        // The continuation of a caller in this process is application code, which must not run in a mailbox.
+        attempt.ResumesElsewhere = !isRemote && call.Transaction is null && node.Scheduler.HasThreads;
+    }
+
+    /// <summary>Passes an attempt to its activation, which replies to it. The activation is null if the directory did not have it yet.</summary>
+    void Deliver(CallAttempt attempt, Activation? active, bool isRemote)
+    {
+        if (active?.DirectAddress is { } host) attempt.DirectAddress = host;
+        attempt.AwaitReply();
+        // The thread of a local caller has that caller's ambient values, which the activation must not capture.
+        var isReceived = isRemote && active?.Inbox?.TryReceive(attempt) == true;
+        if (!isReceived) system.Root.Send(attempt.Activation!, attempt);
     }
 
     /// <summary>Has the host find or create a local activation. Returns null if the attempt now has one, and otherwise its final reply.</summary>
