@@ -14,4 +14,23 @@ static class CanceledCalls
         && error is RequestFailedException { IsTransient: true } or RequestFailedException { Error: ErrorCode.SessionExpired }
             ? new OperationCanceledException(error.Message, error, ct)
             : null;
+
+    /// <summary>Applies <see cref="CancellationOf"/> to an operation that consists of several requests.</summary>
+    public static Task<T> ReportCancellationAsync<T>(this PartitionCaller caller, Task<T> operation, CancellationToken ct)
+    {
+        return caller.ThrowsOriginalExceptions && ct.CanBeCanceled ? AwaitAsync(caller, operation, ct) : operation;
+
+        static async Task<T> AwaitAsync(PartitionCaller caller, Task<T> operation, CancellationToken ct)
+        {
+            try
+            {
+                return await operation.ConfigureAwait(false);
+            }
+            catch (RequestFailedException e)
+            {
+                if (caller.CancellationOf(e, ct) is { } canceled) throw new OperationCanceledException(canceled.Message, e, ct);
+                throw;
+            }
+        }
+    }
 }

@@ -86,8 +86,9 @@ public sealed record ActorClusterClientOptions
     public ILoggerFactory Logs { get; init; } = NullLoggerFactory.Instance;
 
     /// <summary>
-    /// Gets whether a grain call throws the grain's own <c>System</c> or <c>Microsoft</c> exception, and
-    /// <see cref="OperationCanceledException"/> for a canceled token, instead of a <see cref="Protocol.RequestFailedException"/>.
+    /// Gets whether a grain call throws the grain's own <c>System</c> or <c>Microsoft</c> exception, and whether calls to grains, keys,
+    /// tables and topics throw <see cref="OperationCanceledException"/> for a canceled token, instead of a
+    /// <see cref="Protocol.RequestFailedException"/>.
     /// </summary>
     public bool OriginalExceptions { get; init; }
 

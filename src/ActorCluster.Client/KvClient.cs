@@ -25,7 +25,7 @@ public sealed class KvClient : KeyOperations
         ClientLimits.CheckKey(key, nameof(key));
         ClientLimits.CheckValue(value.Length, nameof(value));
         var put = new KvPut { Key = key, Value = ByteString.CopyFrom(value.Span) };
-        var reply = ReplyOf(await CallAsync(key, new KvRequest { Put = put }, ct));
+        var reply = ReplyOf(await CallAsync(key, new KvRequest { Put = put }, ct), ct);
         return new KvWritten(reply.Partition, reply.Version, reply.Found);
     }
 
@@ -34,7 +34,7 @@ public sealed class KvClient : KeyOperations
     public async Task<KvValue?> GetAsync(string key, CancellationToken ct = default)
     {
         ClientLimits.CheckKey(key, nameof(key));
-        var reply = ReplyOf(await CallAsync(key, new KvRequest { Get = new KvGet { Key = key } }, ct));
+        var reply = ReplyOf(await CallAsync(key, new KvRequest { Get = new KvGet { Key = key } }, ct), ct);
         if (!reply.Found) return null;
         return new KvValue(reply.Value.Memory, reply.Partition, reply.Version)
         {
@@ -50,7 +50,7 @@ public sealed class KvClient : KeyOperations
     public async Task<KvWritten> DeleteAsync(string key, CancellationToken ct = default)
     {
         ClientLimits.CheckKey(key, nameof(key));
-        var reply = ReplyOf(await CallAsync(key, new KvRequest { Delete = new KvDelete { Key = key } }, ct));
+        var reply = ReplyOf(await CallAsync(key, new KvRequest { Delete = new KvDelete { Key = key } }, ct), ct);
         return new KvWritten(reply.Partition, reply.Version, reply.Found);
     }
 
@@ -61,8 +61,8 @@ public sealed class KvClient : KeyOperations
     ValueTask<(LinkMessage? Answer, Failure? Failure)> CallAsync(string key, KvRequest request, CancellationToken ct) =>
         _caller.CallInTimeAsync(PartitionRequest.Of(key, request), ct);
 
-    static KvReply ReplyOf((LinkMessage? Answer, Failure? Failure) result) =>
-        result.Answer?.KvReply ?? throw ClusterRequestException.From(result.Failure!);
+    KvReply ReplyOf((LinkMessage? Answer, Failure? Failure) result, CancellationToken ct) =>
+        result.Answer?.KvReply ?? throw ErrorOf(result.Failure!, ct);
 }
 
 /// <summary>The result of a successful write.</summary>

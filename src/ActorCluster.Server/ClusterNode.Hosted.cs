@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Hosting;
 using ActorCluster.Keyspace.Actors;
+using ActorCluster.Tables.Typed;
 
 namespace ActorCluster;
 
@@ -10,6 +11,9 @@ public sealed partial class ClusterNode
 {
     /// <summary>Gets what starts the node for a service that needs it early, or null if no host runs the node.</summary>
     internal NodeLifetime? Lifetime { get; init; }
+
+    /// <summary>Gets the tables for the HTTP and gRPC APIs. Their tokens are deadlines, so they need the failure instead of a cancellation.</summary>
+    internal TableClient TablesOfApis => field ??= new TableClient(Tables, _dated.Time) { TakesDeadlines = true };
 
     /// <summary>In a host, waits until the node has started, and starts it if the host may be waiting for the caller.</summary>
     internal Task AwaitStartAsync(CancellationToken ct) => _started || Lifetime is null ? Task.CompletedTask : Lifetime.StartForCallerAsync(ct);

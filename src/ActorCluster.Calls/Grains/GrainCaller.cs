@@ -44,12 +44,12 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     /// <inheritdoc cref="IGrainQueryProvider.QueryAsync"/>
     public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) => CallScope.Current?.Transaction is null
-        ? QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct)
+        ? partitions.ReportCancellationAsync(QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct), ct)
         : throw profile.FailureException(TransactionFailures.Invalid("grains cannot be queried inside a transaction; run the query before it"));
 
     /// <summary>Runs a block as a transaction. A failure is thrown.</summary>
     public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, string idempotencyKey, CancellationToken ct) => idempotencyKey.Length == 0
-        ? TransactionBlock.RunAsync(partitions, profile, block, ct)
+        ? partitions.ReportCancellationAsync(TransactionBlock.RunAsync(partitions, profile, block, ct), ct)
         : Task.FromException<T>(profile.FailureException(TransactionFailures.IdempotencyKey()));
 
     /// <summary>Sends a protobuf message and returns the reply. A failure is thrown.</summary>

@@ -17,7 +17,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     public static readonly TimeSpan WaitingTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets the lease operations. A lease is a time to live that several keys share.</summary>
-    public KeyLeases Leases => field ??= new KeyLeases(caller, failure => Error(failure, null), WhenJoinedAsync);
+    public KeyLeases Leases => field ??= new KeyLeases(caller, ErrorOf, WhenJoinedAsync);
 
     /// <summary>Gets or sets the wait of a hosted node's operations until it has joined its cluster, or null if they do not wait.</summary>
     internal Func<CancellationToken, Task>? AwaitJoin { get; set; }
@@ -68,7 +68,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
         await WhenJoinedAsync(ct).ConfigureAwait(false);
         if (query.Lease is not null && WhyNoLeases is { } tooNew) throw Error(tooNew, null);
         var (page, failure) = await KeyPages.ReadAsync(caller, query, ct).ConfigureAwait(false);
-        return page ?? throw Error(failure!, null);
+        return page ?? throw ErrorOf(failure!, ct);
     }
 
     /// <summary>Enumerates the keys that match a query, reading them page by page.</summary>
@@ -127,7 +127,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
         var (reply, began) = await PutInTurnAsync(put, "", wait, ct).ConfigureAwait(false);
         if (reply.Failure?.Code == ErrorCode.PreconditionFailed) return null;
         if (reply.Failure is { Outcome: OutcomeKind.NotExecuted }) ct.ThrowIfCancellationRequested();
-        if (reply.Failure is { } failure) throw Error(failure, null);
+        if (reply.Failure is { } failure) throw ErrorOf(failure, ct);
         return new KeyLock(this, name, reply.Version, ttl, began, caller.Time);
     }
 
@@ -192,12 +192,19 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     /// <param name="newestPosition">The current position, if a watch failed because its position is too old.</param>
     protected virtual Exception Error(Failure failure, string? newestPosition) => new KeyCallException(failure, newestPosition);
 
+    /// <summary>Creates the exception for a request that has failed or that its token has canceled.</summary>
+    private protected Exception ErrorOf(Failure failure, CancellationToken ct)
+    {
+        var error = Error(failure, null);
+        return caller.CancellationOf(error, ct) ?? error;
+    }
+
     async Task<bool> IsDoneAsync(KvRequest request, Func<KvReply, bool> isDone, CancellationToken ct)
     {
         await WhenJoinedAsync(ct).ConfigureAwait(false);
         var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
         if (failure is null) return isDone(answer!.KvReply);
-        return failure is { Code: ErrorCode.PreconditionFailed, Outcome: OutcomeKind.NotExecuted } ? false : throw Error(failure, null);
+        return failure is { Code: ErrorCode.PreconditionFailed, Outcome: OutcomeKind.NotExecuted } ? false : throw ErrorOf(failure, ct);
     }
 
     async Task<KvReply> CallAsync(KvRequest request, CancellationToken ct)
@@ -205,7 +212,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
         await WhenJoinedAsync(ct).ConfigureAwait(false);
         if (request.Put is { Lease.Length: > 0 } && WhyNoLeases is { } tooNew) throw Error(tooNew, null);
         var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
-        return failure is null ? answer!.KvReply : throw Error(failure, null);
+        return failure is null ? answer!.KvReply : throw ErrorOf(failure, ct);
     }
 
     Task WhenJoinedAsync(CancellationToken ct) => AwaitJoin?.Invoke(ct) ?? Task.CompletedTask;

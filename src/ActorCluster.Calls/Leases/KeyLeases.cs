@@ -11,10 +11,10 @@ namespace ActorCluster.Calls;
 public sealed class KeyLeases
 {
     readonly PartitionCaller _caller;
-    readonly Func<Failure, Exception> _error;
+    readonly Func<Failure, CancellationToken, Exception> _error;
     readonly Func<CancellationToken, Task> _awaitJoin;
 
-    internal KeyLeases(PartitionCaller caller, Func<Failure, Exception> error, Func<CancellationToken, Task> awaitJoin) =>
+    internal KeyLeases(PartitionCaller caller, Func<Failure, CancellationToken, Exception> error, Func<CancellationToken, Task> awaitJoin) =>
         (_caller, _error, _awaitJoin) = (caller, error, awaitJoin);
 
     /// <summary>Grants a lease and keeps it alive until it is disposed.</summary>
@@ -71,7 +71,7 @@ public sealed class KeyLeases
     {
         await _awaitJoin(ct).ConfigureAwait(false);
         var reply = await AskAsync(request, ct).ConfigureAwait(false);
-        return reply.Failure is null ? reply : throw _error(reply.Failure);
+        return reply.Failure is null ? reply : throw _error(reply.Failure, ct);
     }
 
     /// <summary>Sends a lease request. A lease that has ended counts as a result, whatever earlier attempts did.</summary>

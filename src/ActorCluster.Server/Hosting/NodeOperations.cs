@@ -25,7 +25,7 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
 
     public IGrainOperations? Grains => node.Starting.Length == 0 ? new NodeGrainOperations(node.JsonGrains, node.Kinds) : null;
 
-    public TableClient? Tables => node.Starting.Length == 0 ? node.TableClient : null;
+    public TableClient? Tables => node.Starting.Length == 0 ? node.TablesOfApis : null;
 
     public ValueTask<KvReply> ExecuteAsync(string key, KvRequest request, CancellationToken ct) => node.Starting.Length == 0
         ? node.Kv.ExecuteAsync(key, request, ct)

@@ -38,6 +38,7 @@ sealed class GrainNode : IDisposable
     readonly Dictionary<uint, ulong> _led = [];
     readonly TransactionKeeper _transactions;
     readonly KvRouter _keys;
+    readonly PartitionCaller _dataCaller;
 
     /// <param name="self">The node's uid.</param>
     /// <param name="kinds">The kinds that the node knows.</param>
@@ -107,6 +108,8 @@ sealed class GrainNode : IDisposable
 
         new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         new TableService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
+        _dataCaller = caller;
+        ThrowOriginalExceptions(options.OriginalExceptions);
         Tables = new TableCaller(caller);
         _keys = new KvRouter(_state, caller);
         _transactions = new TransactionKeeper(
@@ -131,6 +134,9 @@ sealed class GrainNode : IDisposable
 
     /// <summary>Calls tables as an application on this node does.</summary>
     public TableCaller Tables { get; }
+
+    /// <summary>Applies <see cref="GrainOptions.OriginalExceptions"/> to grain calls, keys and tables, which share a caller on a real node.</summary>
+    public void ThrowOriginalExceptions(bool isEnabled) => Grains.Caller.ThrowsOriginalExceptions = _dataCaller.ThrowsOriginalExceptions = isEnabled;
 
     /// <summary>Uses keys as an application on this node does.</summary>
     public KvRouter Keys => _keys;

@@ -118,7 +118,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IKind
     public bool OriginalExceptions
     {
         get => _node.Grains.Caller.ThrowsOriginalExceptions;
-        set => _node.Grains.Caller.ThrowsOriginalExceptions = value;
+        set => _node.ThrowOriginalExceptions(value);
     }
 
     /// <summary>Gets the grain's kind.</summary>

@@ -17,6 +17,9 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// <summary>Gets the caller for transactions, which read or write several items atomically in any partitions.</summary>
     public TransactionCaller Transactions => field ??= new TransactionCaller(this, caller);
 
+    /// <summary>Gets the caller that sends the requests.</summary>
+    internal PartitionCaller Partitions => caller;
+
     /// <inheritdoc cref="PartitionCaller.Time"/>
     internal TimeProvider Time => caller.Time;
 

@@ -75,8 +75,9 @@ public sealed class Table<T>
         if (items.Count == 0) return;
         var puts = items.Select(item => (ItemFor: _mapper.ToPut(item), Condition: ConditionOf(condition, AttributesOf(values?.Invoke(item)))))
             .ToArray();
-        var (caller, directory) = await _connect(ct);
-        await directory.WithAsync([Name], async () =>
+        var connection = await _connect(ct);
+        var (caller, directory) = connection;
+        await connection.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
             var writes = Array.ConvertAll(puts, put => new ItemWrite { Put = put.ItemFor(table), Condition = put.Condition });
@@ -85,7 +86,7 @@ public sealed class Table<T>
             await Task.WhenAll(writes.Chunk(MostAtOnce).Select(some => caller.WriteAllAsync(
                 table, some, (_, written) => refused = written.Items.FirstOrDefault(i => i.Refusal != WriteRefusal.Accepted) ?? refused, ct)));
             return refused is null ? true : throw new WriteRefusedException(refused.Refusal, refused.Message);
-        });
+        }, ct);
     }
 
     /// <summary>
@@ -155,12 +156,13 @@ public sealed class Table<T>
 
     internal async Task<ItemRead> ReadAsync(TableItem<T> item, CancellationToken ct)
     {
-        var (caller, directory) = await _connect(ct);
-        return await directory.WithAsync([Name], async () =>
+        var connection = await _connect(ct);
+        var (caller, directory) = connection;
+        return await connection.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
             return (await caller.ReadAsync(table, [KeyOf(table, item)], [], ct))[0];
-        });
+        }, ct);
     }
 
     internal T ToObject(Item item) => _mapper.ToObject<T>(item);
@@ -186,15 +188,16 @@ public sealed class Table<T>
 
     internal async Task<ItemWritten> WriteAsync(TypedWrite typed, CancellationToken ct)
     {
-        var (caller, directory) = await _connect(ct);
-        return await directory.WithAsync([Name], async () =>
+        var connection = await _connect(ct);
+        var (caller, directory) = connection;
+        return await connection.WithAsync([Name], async () =>
         {
             var (table, write) = await typed.BindAsync(directory, ct);
             var written = _token.Length > 0
                 ? await WriteOnceAsync(caller, table, write, ct)
                 : (await caller.WriteAsync(table, [write], ct)).Items[0];
             return written.Refusal == WriteRefusal.Accepted ? written : throw new WriteRefusedException(written.Refusal, written.Message);
-        });
+        }, ct);
     }
 
     TypedWrite WriteOf(Func<TableDefinition, ItemWrite> make, string? condition, ExpressionAttributes attributes) =>
@@ -207,12 +210,13 @@ public sealed class Table<T>
     async Task<IReadOnlyList<T?>> GetAsync(IReadOnlyList<TableItem<T>> items, ReadKeys read, CancellationToken ct)
     {
         if (items.Count == 0) return [];
-        var (caller, directory) = await _connect(ct);
-        var found = await directory.WithAsync([Name], async () =>
+        var connection = await _connect(ct);
+        var (caller, directory) = connection;
+        var found = await connection.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
             return await read(caller, table, items.Select(item => KeyOf(table, item)));
-        });
+        }, ct);
         return [.. found.Select(one => one.Found ? ToObject(Item.Parser.ParseFrom(one.Item)) : default)];
     }
 
@@ -275,9 +279,10 @@ public sealed class Table<T>
         var attributes = AttributesOf(options.Values);
         var filter = options.Filter is null ? null : ExpressionParser.Condition(options.Filter, attributes, "FilterExpression");
         attributes.ThrowIfUnused();
-        var (caller, directory) = await _connect(ct);
+        var connection = await _connect(ct);
+        var (caller, directory) = connection;
         var ranges = new TableRanges(caller);
-        return await directory.WithAsync([Name], async () =>
+        return await connection.WithAsync([Name], async () =>
         {
             var (table, index) = await directory.FindWithIndexAsync(Name, options.Index, ct);
             return await read(ranges, table, index, new PageRequest
@@ -288,7 +293,7 @@ public sealed class Table<T>
                 Limit = limit,
                 Visible = index is null ? [] : Projections.VisibleIn(table, index),
             });
-        });
+        }, ct);
     }
 
     ExpressionAttributes AttributesOf(object? values) => new(null, values is null ? null : _mapper.ToValues(values)) { TakesReservedWords = true };

@@ -41,6 +41,9 @@ public sealed class TableClient
     public TableClient(Func<CancellationToken, ValueTask<TableCaller>> reach, TimeProvider time, ItemMapper? mapper = null) =>
         (_reach, _time, _mapper) = (reach, time, mapper ?? ItemMapper.Default);
 
+    /// <summary>Gets whether tokens are deadlines, so that a request throws its failure even with <c>OriginalExceptions</c>.</summary>
+    internal bool TakesDeadlines { get; init; }
+
     /// <summary>Returns a typed reference to a table, without contacting the cluster.</summary>
     public Table<T> Of<T>(string name) => new(name, ConnectAsync, _mapper);
 
@@ -79,7 +82,7 @@ public sealed class TableClient
     public async Task<bool> CreateAsync<T>(string name, TableShape<T> shape, CancellationToken ct = default)
     {
         var entry = shape.ToEntry(name, _mapper);
-        return await (await ConnectAsync(ct)).Admin.CreateAsync(entry, ct) is not null;
+        return await RunAsync(async connection => await connection.Admin.CreateAsync(entry, ct) is not null, ct);
     }
 
     /// <summary>
@@ -95,52 +98,57 @@ public sealed class TableClient
     public async Task EnsureAsync<T>(string name, TableShape<T> shape, CancellationToken ct = default)
     {
         var wanted = shape.ToEntry(name, _mapper);
-        var connection = await ConnectAsync(ct);
-        while (await connection.Admin.CreateAsync(wanted, ct) is null)
+        await RunAsync(async connection =>
         {
-            if (await connection.Admin.LookAsync(name, ct) is not { Entry: var found }) continue;
-            if (!SchemaUpgrade.Lacks(found, wanted)) return;
-            await connection.Admin.ChangeAsync(name, entry => SchemaUpgrade.Add(entry, wanted), ct);
-            connection.Directory.Forget(name);
-            return;
-        }
+            while (await connection.Admin.CreateAsync(wanted, ct) is null)
+            {
+                if (await connection.Admin.LookAsync(name, ct) is not { Entry: var found }) continue;
+                if (!SchemaUpgrade.Lacks(found, wanted)) break;
+                await connection.Admin.ChangeAsync(name, entry => SchemaUpgrade.Add(entry, wanted), ct);
+                connection.Directory.Forget(name);
+                break;
+            }
+
+            return true;
+        }, ct);
     }
 
     /// <summary>Creates a table with the given key schema.</summary>
     /// <returns>True if the table was created; false if it already exists, in which case it is unchanged.</returns>
-    public async Task<bool> CreateAsync(string name, TableKey key, CancellationToken ct = default) =>
-        await (await ConnectAsync(ct)).Admin
-            .CreateAsync(new CatalogEntry { Name = name, Definition = new TableDefinition { Key = key } }, ct) is not null;
+    public async Task<bool> CreateAsync(string name, TableKey key, CancellationToken ct = default)
+    {
+        var entry = new CatalogEntry { Name = name, Definition = new TableDefinition { Key = key } };
+        return await RunAsync(async connection => await connection.Admin.CreateAsync(entry, ct) is not null, ct);
+    }
 
     /// <summary>Returns a table's key schema.</summary>
     /// <exception cref="TableCallException">The table does not exist, or the request failed.</exception>
     public async Task<TableKey> KeyOfAsync(string name, CancellationToken ct = default) =>
-        (await (await ConnectAsync(ct)).Directory.FindAsync(name, ct)).Definition.Key;
+        (await RunAsync(async connection => await connection.Directory.FindAsync(name, ct), ct)).Definition.Key;
 
     /// <summary>Returns the key schema of an index, or of the table itself if no index is specified.</summary>
     /// <exception cref="ArgumentException">The table has no such index.</exception>
     /// <exception cref="TableCallException">The table does not exist, or the request failed.</exception>
     public async Task<TableKey> KeyOfAsync(string name, string? index, CancellationToken ct)
     {
-        var found = await (await ConnectAsync(ct)).Directory.FindWithIndexAsync(name, index, ct);
+        var found = await RunAsync(async connection => await connection.Directory.FindWithIndexAsync(name, index, ct), ct);
         return found.Index?.Key ?? found.Table.Key;
     }
 
     /// <summary>Deletes a table and all its items.</summary>
     /// <returns>Whether the table existed.</returns>
-    public async Task<bool> DeleteAsync(string name, CancellationToken ct = default)
+    public Task<bool> DeleteAsync(string name, CancellationToken ct = default) => RunAsync(async connection =>
     {
-        var connection = await ConnectAsync(ct);
         connection.Directory.Forget(name);
         return await connection.Admin.DeleteAsync(name, static _ => { }, ct) is not null;
-    }
+    }, ct);
 
     /// <summary>Exports all items of a table as JSON lines, in Amazon DynamoDB's export format.</summary>
     /// <returns>The number of items exported.</returns>
     /// <exception cref="KeyNotFoundException">The table does not exist.</exception>
     /// <exception cref="TableCallException">The request failed.</exception>
     public async Task<long> ExportAsync(string name, Stream to, IProgress<long>? items = null, CancellationToken ct = default) =>
-        await new TableTransfer((await ConnectAsync(ct)).Caller) { Progress = items }.ExportAsync(name, to, ct);
+        await RunAsync(connection => new TableTransfer(connection.Caller) { Progress = items }.ExportAsync(name, to, ct), ct);
 
     /// <summary>Imports items into a table from JSON lines in Amazon DynamoDB's export format.</summary>
     /// <returns>The number of items imported.</returns>
@@ -150,27 +158,32 @@ public sealed class TableClient
     /// <exception cref="KeyNotFoundException">The table does not exist.</exception>
     /// <exception cref="TableCallException">The request failed.</exception>
     public async Task<long> ImportAsync(string name, Stream from, IProgress<long>? items = null, CancellationToken ct = default) =>
-        await new TableTransfer((await ConnectAsync(ct)).Caller) { Progress = items }.ImportAsync(name, from, ct);
+        await RunAsync(connection => new TableTransfer(connection.Caller) { Progress = items }.ImportAsync(name, from, ct), ct);
 
     /// <summary>Imports the items that <paramref name="read"/> parses from another format, such as CSV.</summary>
     /// <inheritdoc cref="TableTransfer.ImportRowsAsync" path="/*[self::returns or self::exception]"/>
     public async Task<long> ImportRowsAsync(
         string name, Func<TableDefinition, IAsyncEnumerable<ImportRow>> read, IProgress<long>? items = null, CancellationToken ct = default) =>
-        await new TableTransfer((await ConnectAsync(ct)).Caller) { Progress = items }.ImportRowsAsync(name, read, ct);
+        await RunAsync(connection => new TableTransfer(connection.Caller) { Progress = items }.ImportRowsAsync(name, read, ct), ct);
 
     /// <summary>The names of all tables, ordered by their UTF-8 bytes.</summary>
     public async IAsyncEnumerable<string> ListAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        var (caller, _) = await ConnectAsync(ct);
         var last = "";
         while (true)
         {
-            var page = await caller.ListCatalogAsync(last, NamesAtOnce, ct);
+            var page = await RunAsync(connection => connection.Caller.ListCatalogAsync(last, NamesAtOnce, ct), ct);
             foreach (var found in page)
                 if (found.Entry.Status != TableStatus.Deleting) yield return found.Entry.Name;
             if (page.Count < NamesAtOnce) yield break;
             last = page[^1].Entry.Name;
         }
+    }
+
+    async Task<T> RunAsync<T>(Func<TableConnection, Task<T>> operation, CancellationToken ct)
+    {
+        var connection = await ConnectAsync(ct);
+        return await connection.ReportCancellationAsync(operation(connection), ct);
     }
 
     ValueTask<TableConnection> ConnectAsync(CancellationToken ct)
@@ -179,7 +192,7 @@ public sealed class TableClient
 
         async ValueTask<TableConnection> FirstAsync()
         {
-            var connection = new TableConnection(await _reach(ct), _time);
+            var connection = new TableConnection(await _reach(ct), _time) { TakesDeadlines = TakesDeadlines };
             return Interlocked.CompareExchange(ref _connection, connection, null) ?? connection;
         }
     }

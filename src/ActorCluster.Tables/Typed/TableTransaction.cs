@@ -55,14 +55,15 @@ public sealed class TableTransaction
         if (_writes.Count == 0) return;
         var token = string.IsNullOrEmpty(idempotencyKey) ? "" : TokenOf(idempotencyKey);
         if (token.Length == 0 && _writes.Find(write => write.HasIdempotencyKey) is { } keyed) throw SingleItemKey(keyed.Table);
-        var (caller, directory) = await _writes[0].Connect(ct);
+        var connection = await _writes[0].Connect(ct);
+        var (caller, directory) = connection;
         foreach (var write in _writes.Skip(1)) await write.Connect(ct); // a table with a shape is created on first use
-        var written = await directory.WithAsync([.. _writes.Select(write => write.Table)], async () =>
+        var written = await connection.WithAsync([.. _writes.Select(write => write.Table)], async () =>
         {
             var writes = new List<TransactionWrite>();
             foreach (var write in _writes) writes.Add(await write.BindAsync(directory, ct));
             return ItemsOf(await caller.Transactions.WriteAsync(writes, token, ct));
-        });
+        }, ct);
         foreach (var (index, item) in written.Index())
             if (item.Refusal != WriteRefusal.Accepted) throw new WriteRefusedException(item.Refusal, item.Message) { Index = index };
     }

@@ -220,7 +220,7 @@ public sealed partial class GrpcApi
             if (reply is IMessage message) Reserve(context, message, isWrite);
             return reply;
         }
-        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        catch (OperationCanceledException e) when (deadline.IsCancellationRequested && e.InnerException is not KeyCallException)
         {
             throw GrpcErrors.Of(isWrite
                 ? Failures.Unknown(ErrorCode.DeadlineExceeded, "no response before the deadline; the request may or may not have been executed")
@@ -254,7 +254,7 @@ public sealed partial class GrpcApi
 
     Failure FailureOf(Exception error, bool isWrite, string method)
     {
-        if (error is KeyCallException call) return call.Failure;
+        if (RequestFailedException.Find(error) is KeyCallException call) return call.Failure;
         if (error is JsonException) return Failures.NotExecuted(ErrorCode.MalformedJson, error.Message);
         if (TableFailures.Of(error) is { } known) return known;
         LogFailed(error, method);

@@ -65,9 +65,9 @@ sealed class KeysHandler(IKvOperations kv, Deadlines deadlines)
             var page = await keys.ListAsync(query, deadlines.After(timeout));
             await JsonResponse.WriteAsync(http, StatusCodes.Status200OK, (page, query.KeysOnly), static (json, p) => Write(json, p.page, p.KeysOnly));
         }
-        catch (KeyCallException e)
+        catch (Exception e) when (RequestFailedException.Find(e) is KeyCallException failed)
         {
-            await JsonResponse.WriteAsync(http, e.Failure);
+            await JsonResponse.WriteAsync(http, failed.Failure);
         }
     }
 

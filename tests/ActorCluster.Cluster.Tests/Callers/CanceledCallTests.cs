@@ -18,22 +18,24 @@ public sealed class CanceledCallTests(CanceledCallTests.Application application)
     static readonly Dictionary<string, Func<Apis, CancellationToken, Task>> Operations = new()
     {
         ["grain"] = (apis, ct) => apis.Grains.Gate("g").Pass(ct),
-        ["publish"] = (apis, ct) => apis.Grains.PublishAsync("canceled", new Row("a"), ct),
-        ["keyed publish"] = (apis, ct) => apis.Grains.PublishAsync(Keyed, [new("a", new Row("a")), new("b", new Row("b"))], ct),
-        ["key watch"] = (apis, ct) => apis.Keys.Watch("k").FirstAsync(ct).AsTask(),
-    };
-
-    static readonly Dictionary<string, Func<Apis, CancellationToken, Task>> DataOperations = new()
-    {
         ["query"] = (apis, ct) => apis.Grains.ListGrains("jar").CountAsync(ct),
         ["transaction"] = (apis, ct) => apis.Grains.RunTransactionAsync(() => apis.Grains.Jar("t").Fill(1), ct),
+        ["publish"] = (apis, ct) => apis.Grains.PublishAsync("canceled", new Row("a"), ct),
+        ["keyed publish"] = (apis, ct) => apis.Grains.PublishAsync(Keyed, [new("a", new Row("a")), new("b", new Row("b"))], ct),
         ["key write"] = (apis, ct) => apis.Keys.WriteAsync(new KeyWrite("k", new byte[1]), ct),
         ["key condition"] = (apis, ct) => apis.Keys.CompareAndSetAsync("k", null, new byte[1], ct),
         ["key list"] = (apis, ct) => apis.Keys.ListAsync(new KeyQuery(), ct),
         ["key read"] = (apis, ct) => apis.Keys is KvClient client ? client.GetAsync("k", ct) : apis.Keys.ExtendAsync("k", null, ct),
+        ["key watch"] = (apis, ct) => apis.Keys.Watch("k").FirstAsync(ct).AsTask(),
+        ["lock"] = (apis, ct) => apis.Keys.LockAsync("lock", TimeSpan.FromMinutes(1), ct: ct),
         ["lease"] = (apis, ct) => apis.Keys.Leases.GrantAsync(TimeSpan.FromMinutes(1), ct: ct),
+        ["table creation"] = (apis, ct) => apis.Tables.CreateAsync("rows", Shape, ct),
+        ["table with a shape"] = (apis, ct) => apis.Tables.Of("rows", Shape).PutAsync(new Row("a"), ct: ct),
+        ["table list"] = (apis, ct) => apis.Tables.ListAsync(ct).ToListAsync(CancellationToken.None).AsTask(),
         ["item write"] = (apis, ct) => apis.Tables.Of<Row>("rows").PutAsync(new Row("a"), ct: ct),
         ["item read"] = (apis, ct) => apis.Tables.Of<Row>("rows")["a"].GetAsync(ct),
+        ["item scan"] = (apis, ct) => apis.Tables.Of<Row>("rows").ScanPartAsync(new TableReadOptions(), ct: ct),
+        ["item transaction"] = (apis, ct) => new TableTransaction().Put(apis.Tables.Of<Row>("rows"), new Row("a")).CommitAsync(ct: ct),
     };
 
     public static TheoryData<string> Names => [.. Operations.Keys];
@@ -64,7 +66,7 @@ public sealed class CanceledCallTests(CanceledCallTests.Application application)
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task A_call_of_a_client_or_a_node_throws_the_cancellation(string operation)
+    public async Task Every_API_of_a_client_and_a_node_throws_the_cancellation(string operation)
     {
         var (client, canceled) = (application.Client, new CancellationToken(canceled: true));
         var tables = application.Host.Host.Services.GetRequiredService<TableClient>();
@@ -76,10 +78,10 @@ public sealed class CanceledCallTests(CanceledCallTests.Application application)
     }
 
     [Fact]
-    public async Task A_transaction_that_is_canceled_during_a_call_throws_the_failure()
+    public async Task A_transaction_that_is_canceled_during_a_call_throws_the_cancellation()
     {
         using var cancellation = new CancellationTokenSource();
-        await Assert.ThrowsAnyAsync<RequestFailedException>(() => application.Client.RunTransactionAsync(
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => application.Client.RunTransactionAsync(
             async () =>
             {
                 await application.Client.Jar("during").Fill(1);
@@ -105,24 +107,23 @@ public sealed class CanceledCallTests(CanceledCallTests.Application application)
     }
 
     [Fact]
-    public async Task Without_the_option_a_call_throws_the_failure()
+    public async Task Without_the_option_keys_and_tables_throw_the_failure()
     {
         await using var client = await ActorClusterClient.ConnectAsync([Node.System.Address], PushCluster.Patient);
-        await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Gate("g").Pass(new CancellationToken(canceled: true)));
+        foreach (var operation in new[] { "key write", "item write", "transaction", "query" })
+        {
+            await Operations[operation](new(client, client.Kv, client.Tables), CancellationToken.None);
+            var error = await Assert.ThrowsAnyAsync<RequestFailedException>(
+                () => Operations[operation](new(client, client.Kv, client.Tables), new CancellationToken(canceled: true)));
+            Assert.Equal((operation, ErrorCode.DeadlineExceeded), (operation, error.Error));
+        }
     }
 
-    /// <summary>Released programs catch the failure there, also with the option.</summary>
     [Fact]
-    public async Task Queries_transactions_keys_and_tables_throw_the_failure_without_reporting_a_loss_of_quorum()
+    public async Task The_HTTP_and_gRPC_APIs_still_get_the_failure_at_their_deadline()
     {
-        var client = application.Client;
-        foreach (var (name, operation) in DataOperations)
-        {
-            await operation(new(client, client.Kv, client.Tables), CancellationToken.None);
-            var error = await Assert.ThrowsAnyAsync<RequestFailedException>(
-                () => operation(new(client, client.Kv, client.Tables), new CancellationToken(canceled: true)));
-            Assert.Equal((name, ErrorCode.DeadlineExceeded), (name, error.Error));
-        }
+        var tables = new ActorCluster.Hosting.NodeOperations(Node).Tables!;
+        await Assert.ThrowsAnyAsync<RequestFailedException>(() => tables.KeyOfAsync("unknown", new CancellationToken(canceled: true)));
     }
 
     public sealed record Row(string Id);
