@@ -77,7 +77,8 @@ public sealed class TestNodeTests
         await using var app = TestApplications.Create(configure: web =>
         {
             web.UseEnvironment(Environments.Production).UseSetting("ActorCluster:Expect", "3");
-            foreach (var name in new[] { "Listen", "Advertise", "Seeds", "Http", "LegacyKeyValueApi" }) web.UseSetting($"ActorCluster:{name}", address);
+            foreach (var name in new[] { "Listen", "Advertise", "Seeds", "Http", "LegacyKeyValueApi" })
+                web.UseSetting($"ActorCluster:{name}", address);
             foreach (var name in new[] { "DataDirectory", "BackupTo" }) web.UseSetting($"ActorCluster:{name}", Path.Combine(folder, name));
         });
 

@@ -40,7 +40,8 @@ public sealed class LoopbackNode : IAsyncLifetime
         var services = _host.Services.GetServices<IHostedService>().ToList();
         Uri[] addresses =
         [
-            services.OfType<HttpService>().Single().Address, node.DynamoDb!, .. services.OfType<LegacyService>().Single().Addresses, new(_clusterPort),
+            services.OfType<HttpService>().Single().Address, node.DynamoDb!, .. services.OfType<LegacyService>().Single().Addresses,
+            new(_clusterPort),
         ];
         foreach (var (name, address) in ((string[])["http", "dynamodb", "keys", "raft", "tables", "cluster"]).Zip(addresses))
             _clients[name] = new HttpClient { BaseAddress = address };

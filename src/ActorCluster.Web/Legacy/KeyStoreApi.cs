@@ -17,7 +17,8 @@ namespace ActorCluster.Web.Legacy;
 /// <param name="deadlines">Creates request deadlines.</param>
 /// <param name="timeout">The request timeout.</param>
 sealed class KeyStoreApi(
-    IKvOperations kv, IStoreGroup group, LegacyAddresses places, LegacyAddresses raft, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout) : ILegacyApi
+    IKvOperations kv, IStoreGroup group, LegacyAddresses places, LegacyAddresses raft, MemoryShare bodies, Deadlines deadlines, TimeSpan timeout)
+    : ILegacyApi
 {
     public async Task AnswerAsync(HttpContext http)
     {

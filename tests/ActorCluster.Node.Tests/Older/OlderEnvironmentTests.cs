@@ -9,7 +9,8 @@ public class OlderEnvironmentTests
     public void D01_D02_D04_D07_D08_Without_variables_a_node_is_alone()
     {
         var options = Read([]);
-        Assert.Equal(("node-8080", "127.0.0.1:8080", "127.0.0.1:9080", 1), (options.Name, options.LegacyKeyValueApi, options.LegacyRaftApi, options.Expect));
+        Assert.Equal(
+            ("node-8080", "127.0.0.1:8080", "127.0.0.1:9080", 1), (options.Name, options.LegacyKeyValueApi, options.LegacyRaftApi, options.Expect));
         Assert.Equal((Path.Combine("./data", "node-8080"), 50, 1), (options.DataDirectory, options.SnapshotEntries, options.Partitions));
     }
 
