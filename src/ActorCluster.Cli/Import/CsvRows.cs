@@ -29,8 +29,9 @@ static class CsvRows
     {
         // Excel reads the delimiter from a first line such as "sep=;".
         var declared = sample is ['s', 'e', 'p', '=', var named, '\r' or '\n', ..] ? named.ToString() : null;
-        var delimiter = declared ?? DelimiterOf(sample);
-        using var parser = new CsvParser(ImportText.ReaderOf(text), ConfigurationOf(delimiter));
+        var lines = sample.Split('\r', '\n').Skip(declared is null ? 0 : 1);
+        var configuration = ConfigurationOf(lines.FirstOrDefault(line => !string.IsNullOrWhiteSpace(line), ""), declared);
+        using var parser = new CsvParser(ImportText.ReaderOf(text), configuration);
         if (declared is not null) await parser.ReadAsync();
         CsvColumns? columns = null;
         while (true)
@@ -42,7 +43,7 @@ static class CsvRows
                 if (!await parser.ReadAsync()) yield break;
                 var cells = parser.Record ?? [];
                 if (cells.All(string.IsNullOrWhiteSpace)) continue;
-                if (columns is null) columns = new CsvColumns(cells, table, options, delimiter);
+                if (columns is null) columns = new CsvColumns(cells, table, options, configuration.Delimiter);
                 else item = columns.ItemOf(cells);
             }
             catch (Exception e) when (e is FormatException or CsvHelperException)
@@ -59,15 +60,21 @@ static class CsvRows
         }
     }
 
-    /// <summary>Only the header counts. Given all lines, CsvHelper chooses the comma if each has one, as with decimal commas.</summary>
-    static string DelimiterOf(string sample)
+    static CsvConfiguration ConfigurationOf(string header, string? delimiter)
     {
-        var header = sample.Split('\r', '\n').FirstOrDefault(line => !string.IsNullOrWhiteSpace(line), "");
-        return ConfigurationFunctions.GetDelimiter(new(header, ConfigurationOf(",") with { DetectDelimiterValues = Delimiters }));
+        var configuration = new CsvConfiguration(CultureInfo.InvariantCulture)
+        {
+            DetectDelimiterValues = Delimiters,
+            IgnoreBlankLines = false,
+            MaxFieldSize = MaxCellChars,
+        };
+        // Only the header counts. Given all lines, CsvHelper chooses the comma if each has one, as with decimal commas.
+        configuration.Delimiter = delimiter ?? ConfigurationFunctions.GetDelimiter(new(header, configuration));
+        // A header such as "id, name" shows that the spaces around cells are layout. In any other file, they belong to the values.
+        if (header.Split(configuration.Delimiter) is [_, _, ..] names && names.Skip(1).All(name => name.StartsWith(' ')))
+            configuration.TrimOptions = TrimOptions.Trim;
+        return configuration;
     }
-
-    static CsvConfiguration ConfigurationOf(string delimiter) =>
-        new(CultureInfo.InvariantCulture) { Delimiter = delimiter, IgnoreBlankLines = false, MaxFieldSize = MaxCellChars };
 
     static string ReasonOf(Exception error) => error switch
     {

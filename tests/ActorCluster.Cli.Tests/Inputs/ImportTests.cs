@@ -67,10 +67,10 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
     }
 
     [Fact]
-    public async Task The_header_alone_determines_the_delimiter()
+    public async Task The_header_alone_determines_the_delimiter_and_the_meaning_of_spaces()
     {
-        (await ImportAsync(Utf8("id;price, net\n \na;1,5\n"))).Succeeded();
-        await AssertItemsAsync("""{"Item":{"id":{"S":"a"},"price, net":{"S":"1,5"}}}""");
+        (await ImportAsync(Utf8("id;price, net\n \na; 1,5\n"))).Succeeded();
+        await AssertItemsAsync("""{"Item":{"id":{"S":"a"},"price, net":{"S":" 1,5"}}}""");
     }
 
     [Fact]
@@ -122,6 +122,7 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
     [InlineData("sep=|\r\nid|name\r\n007|Zoë 日本\r\nb|x\r\n")]
     [InlineData("\n,,\n\"id\",\"name\",\n\"007\",Zoë 日本,\n,,\n\nb,x,\n")]
     [InlineData("id,name\r007,Zoë 日本\rb,x\r")]
+    [InlineData("name, id\nZoë 日本, 007\nx, \"b\"\n")]
     public async Task CSV_is_read_as_spreadsheets_save_it(string csv)
     {
         (await ImportAsync(Utf8(csv))).Succeeded();
