@@ -53,18 +53,19 @@ public sealed class ConfigurationInputTests : IDisposable
     }
 
     [Fact]
-    public void A_duration_with_one_colon_is_read_as_hours_and_minutes_and_reported()
+    public void A_duration_with_one_colon_is_read_as_hours_and_minutes()
     {
         var settings = Read("""{"ActorCluster":{"GrainIdle":"00:30"}}""");
         Assert.Empty(settings.Problems);
         Assert.Equal(TimeSpan.FromMinutes(30), settings.Options.GrainIdle);
-        Assert.Contains(settings.Warnings, warning => warning.Contains("hours and minutes: 30 minutes", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void A_file_that_is_not_Unicode_is_rejected()
+    [Theory]
+    [InlineData("")]
+    [InlineData("\u00ef\u00bb\u00bf")]
+    public void A_file_that_is_not_Unicode_is_rejected(string mark)
     {
-        var problems = Read("""{"ActorCluster":{"IssuerRoleClaim":"rôle"}}""", Encoding.Latin1).Problems;
+        var problems = Read(mark + """{"ActorCluster":{"IssuerRoleClaim":"rôle"}}""", Encoding.Latin1).Problems;
         Assert.Contains("UTF-8", Assert.Single(problems), StringComparison.Ordinal);
     }
 
@@ -95,6 +96,20 @@ public sealed class ConfigurationInputTests : IDisposable
         var errors = await FailAsync(["--partitions=0", .. line.Split(' ').Select(word => word.Replace("FILE", _file, StringComparison.Ordinal))]);
         Assert.DoesNotContain('\u001b', errors);
         if (line.Contains('@', StringComparison.Ordinal)) Assert.Contains("@" + _file, errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("OlderKeys", "--older-keys", "ACTORCLUSTER_OLDER_KEYS", "LegacyKeyValueApi")]
+    [InlineData("OlderRaft", "--older-raft", "ACTORCLUSTER_OLDER_RAFT", "LegacyRaftApi")]
+    [InlineData("OlderTables", "--older-tables", "ACTORCLUSTER_OLDER_TABLES", "LegacyTableApi")]
+    public async Task A_removed_name_stops_the_start(string key, string flag, string variable, string replacement)
+    {
+        Assert.Contains(replacement, Assert.Single(Read($$$"""{"ActorCluster":{"{{{key}}}":"127.0.0.1:0"}}""").Problems), StringComparison.Ordinal);
+        Assert.Contains(flag, await FailAsync([flag, "127.0.0.1:0"]), StringComparison.Ordinal);
+
+        var problems = new List<string>();
+        UnknownVariables.Check([variable], _ => "127.0.0.1:0", problems, warnings: []);
+        Assert.Contains(ActorClusterSettings.Find(replacement)!.Variable, Assert.Single(problems), StringComparison.Ordinal);
     }
 
     [Fact]

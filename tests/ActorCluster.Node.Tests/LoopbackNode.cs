@@ -18,7 +18,7 @@ public sealed class LoopbackNode : IAsyncLifetime
     public LoopbackNode()
     {
         var options = RunningNode.Alone("n1", ActorClusterOptions.InMemory);
-        options.DynamoDb = options.OlderKeys = options.OlderTables = "127.0.0.1:0";
+        options.DynamoDb = options.LegacyKeyValueApi = options.LegacyTableApi = "127.0.0.1:0";
         options.AllowedOrigins = [AllowedOrigin + "/", AllowedHost];
         _clusterPort = "http://" + options.Listen;
         Grpc = GrpcChannel.ForAddress(_clusterPort);
@@ -40,7 +40,8 @@ public sealed class LoopbackNode : IAsyncLifetime
         var services = _host.Services.GetServices<IHostedService>().ToList();
         Uri[] addresses =
         [
-            services.OfType<HttpService>().Single().Address, node.DynamoDb!, .. services.OfType<OlderService>().Single().Addresses, new(_clusterPort),
+            services.OfType<HttpService>().Single().Address, node.DynamoDb!, .. services.OfType<LegacyService>().Single().Addresses,
+            new(_clusterPort),
         ];
         foreach (var (name, address) in ((string[])["http", "dynamodb", "keys", "raft", "tables", "cluster"]).Zip(addresses))
             _clients[name] = new HttpClient { BaseAddress = address };

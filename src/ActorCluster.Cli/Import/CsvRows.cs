@@ -17,11 +17,8 @@ static class CsvRows
 {
     const int MaxCellChars = 1024 * 1024;
 
-    /// <summary>A noncharacter that replaces invalid bytes, so that the error can name their line.</summary>
-    const string Undecodable = "\uffff";
-
-    static readonly string[] Delimiters = [",", ";", "\t", "|"];
-    static readonly Encoding Utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback(Undecodable));
+    /// <summary>The comma is last and loses a tie, because it is the most likely one to occur in the name of a column.</summary>
+    static readonly string[] Delimiters = ["\t", ";", "|", ","];
 
     /// <param name="text">The file in UTF-8.</param>
     /// <param name="sample">The beginning of the file.</param>
@@ -32,8 +29,9 @@ static class CsvRows
     {
         // Excel reads the delimiter from a first line such as "sep=;".
         var declared = sample is ['s', 'e', 'p', '=', var named, '\r' or '\n', ..] ? named.ToString() : null;
-        var delimiter = declared ?? DetectDelimiter(sample, table.Key.Partition[0].Name);
-        using var parser = new CsvParser(new StreamReader(text, Utf8, detectEncodingFromByteOrderMarks: false), ConfigurationOf(delimiter));
+        var lines = sample.Split('\r', '\n').Skip(declared is null ? 0 : 1);
+        var configuration = ConfigurationOf(lines.FirstOrDefault(line => !string.IsNullOrWhiteSpace(line), ""), declared);
+        using var parser = new CsvParser(ImportText.ReaderOf(text), configuration);
         if (declared is not null) await parser.ReadAsync();
         CsvColumns? columns = null;
         while (true)
@@ -45,39 +43,38 @@ static class CsvRows
                 if (!await parser.ReadAsync()) yield break;
                 var cells = parser.Record ?? [];
                 if (cells.All(string.IsNullOrWhiteSpace)) continue;
-                if (cells.Any(cell => cell.Contains(Undecodable, StringComparison.Ordinal)))
-                    throw new FormatException("the text is not valid UTF-8; name its encoding, such as --encoding windows-1252");
-                if (columns is null) columns = new CsvColumns(cells, table, options, delimiter);
+                if (columns is null) columns = new CsvColumns(cells, table, options, configuration.Delimiter);
                 else item = columns.ItemOf(cells);
             }
             catch (Exception e) when (e is FormatException or CsvHelperException)
             {
                 throw new FormatException($"line {line}: {ReasonOf(e)}", e);
             }
+            catch (DecoderFallbackException e)
+            {
+                // The reader decodes ahead of the parser.
+                throw new FormatException($"line {line} or a later one cannot be decoded: {e.Message}", e);
+            }
 
             if (item is not null) yield return new ImportRow(line, item);
         }
     }
 
-    /// <summary>Returns the delimiter that makes the key a column of the header, or else the one that yields the most columns.</summary>
-    static string DetectDelimiter(string sample, string key) => Delimiters
-        .Select(delimiter => (Delimiter: delimiter, Header: HeaderOf(sample, delimiter)))
-        .MaxBy(candidate => (candidate.Header.Any(name => name.Trim() == key), candidate.Header.Length))
-        .Delimiter;
-
-    static string[] HeaderOf(string sample, string delimiter)
+    static CsvConfiguration ConfigurationOf(string header, string? delimiter)
     {
-        using var parser = new CsvParser(new StringReader(sample), ConfigurationOf(delimiter) with { BadDataFound = null });
-        while (parser.Read())
+        var configuration = new CsvConfiguration(CultureInfo.InvariantCulture)
         {
-            if (parser.Record is { } cells && !cells.All(cell => cell.AsSpan().Trim(" ,;\t|").IsEmpty)) return cells;
-        }
-
-        return [];
+            DetectDelimiterValues = Delimiters,
+            IgnoreBlankLines = false,
+            MaxFieldSize = MaxCellChars,
+        };
+        // Only the header counts. Given all lines, CsvHelper chooses the comma if each has one, as with decimal commas.
+        configuration.Delimiter = delimiter ?? ConfigurationFunctions.GetDelimiter(new(header, configuration));
+        // A header such as "id, name" shows that the spaces around cells are layout. In any other file, they belong to the values.
+        if (header.Split(configuration.Delimiter) is [_, _, ..] names && names.Skip(1).All(name => name.StartsWith(' ')))
+            configuration.TrimOptions = TrimOptions.Trim;
+        return configuration;
     }
-
-    static CsvConfiguration ConfigurationOf(string delimiter) =>
-        new(CultureInfo.InvariantCulture) { Delimiter = delimiter, IgnoreBlankLines = false, MaxFieldSize = MaxCellChars };
 
     static string ReasonOf(Exception error) => error switch
     {

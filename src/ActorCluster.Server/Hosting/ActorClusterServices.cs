@@ -78,7 +78,7 @@ public static class ActorClusterServices
         services.AddHostedService<BackgroundCollections>();
 
         // Services stop in reverse order, and the requests of both servers need the node. HttpService starts in an earlier phase.
-        services.AddHostedService<ClusterNodeService>().AddHostedService<HttpService>().AddHostedService<OlderService>();
+        services.AddHostedService<ClusterNodeService>().AddHostedService<HttpService>().AddHostedService<LegacyService>();
         services.AddHostedService(static provider => provider.GetRequiredService<ApplicationReadiness>());
         ProtoActorServices.AddShutdownTo(services);
         return services.AddHostedService<DataDirectoryWatches>(); // after the node, which creates the directory
@@ -119,7 +119,6 @@ public static class ActorClusterServices
         var section = sections.LastOrDefault();
         var ignored = section is not null && provider.GetService<IConfiguration>() is { } root ? new IgnoredSettings(root, section, options) : null;
         ignored?.Log(loggers.CreateLogger<ClusterNode>());
-        SettingsLog.Write(loggers.CreateLogger<ClusterNode>(), sections.SelectMany(s => s.Interpretations));
         var development = provider.GetRequiredService<DevelopmentCluster>();
         development.Complete(options);
         if (ActorClusterSettings.Problems(options, [.. sections.SelectMany(s => s.Problems)], time) is { Count: > 0 } problems)
