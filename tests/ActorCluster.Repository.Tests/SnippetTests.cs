@@ -13,6 +13,9 @@ namespace ActorCluster.Repository.Tests;
 /// </summary>
 public partial class SnippetTests
 {
+    /// <summary>The folders in which a context's page is sought. A guide takes precedence over the reference page of the same name.</summary>
+    static readonly string[] Folders = ["guides", "tutorial", "reference"];
+
     static readonly string[] Usings =
     [
         "System",
@@ -30,7 +33,7 @@ public partial class SnippetTests
             .Select(type => (DiagnosticAnalyzer)Activator.CreateInstance(type)!),
     ];
 
-    /// <summary>Gets the guides that have a context. Message.cs is a part of every context.</summary>
+    /// <summary>Gets the pages that have a context. Message.cs is a part of every context.</summary>
     public static TheoryData<string> Pages => new(
         Directory.GetFiles(Path.Combine(SourceTree.Root, "tests/ActorCluster.Repository.Tests/Snippets"))
             .Select(file => Path.GetFileNameWithoutExtension(file)).Where(page => page != "Message"));
@@ -39,7 +42,8 @@ public partial class SnippetTests
     [MemberData(nameof(Pages))]
     public async Task Every_snippet_compiles(string page)
     {
-        var snippets = Snippet().Matches(SourceTree.Read($"docs/guides/{page}.md")).Select(snippet => snippet.Groups["text"].Value).ToList();
+        var path = Folders.Select(folder => $"docs/{folder}/{page}.md").First(SourceTree.Documents.Contains);
+        var snippets = Snippet().Matches(SourceTree.Read(path)).Select(snippet => snippet.Groups["text"].Value).ToList();
         var left = snippets.ToList();
         var directives = snippets.SelectMany(snippet => UsingDirective().Matches(snippet)).Select(match => match.Value);
         var source = string.Concat(directives.Distinct(StringComparer.Ordinal)) + Place().Replace(Around(page), place =>
@@ -48,7 +52,7 @@ public partial class SnippetTests
             left.Remove(snippet);
             return Body().Replace(UsingDirective().Replace(snippet, ""), "{ }");
         });
-        Assert.True(left.Count == 0, $"docs/guides/{page}.md has snippets without a place in Snippets/{page}.cs:\n{string.Join('\n', left)}");
+        Assert.True(left.Count == 0, $"{path} has snippets without a place in Snippets/{page}.cs:\n{string.Join('\n', left)}");
 
         var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable);
         var usings = string.Concat(Usings.Select(name => $"global using {name};\n"));

@@ -1,12 +1,23 @@
 // The context of the snippets in docs/guides/deploying.md. Each comment stands for the snippet that contains its text.
 using ActorCluster;
 using Microsoft.AspNetCore.Builder;
-using Xunit;
 
-static class Tests
+/*record AccountV0*/
+
+public interface IAccount : IGrain
 {
-    static async Task RehearseAsync(WebApplication app)
+    Task Close();
+}
+
+public sealed class AccountGrain : Grain<AccountState>, IAccount
+{
+    public Task Close() => Task.CompletedTask;
+}
+
+static class Startup
+{
+    static void Configure(WebApplicationBuilder builder)
     {
-        /*Rehearsal.RunAsync*/
+        /*MigrateFrom*/
     }
 }

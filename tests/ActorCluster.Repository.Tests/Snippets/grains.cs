@@ -13,9 +13,15 @@ public interface IRecentPages : IGrain
 
 /*class RecentPagesGrain*/
 
-/*interface ICart*/
+public interface ICart : IGrain
+{
+    Task<int> Add(string sku, int count);
+}
 
-/*class OrderGrain*/
+public sealed class CartGrain : InMemoryGrain, ICart
+{
+    public Task<int> Add(string sku, int count) => Task.FromResult(count);
+}
 
 public interface IHasher : IGrain
 {
@@ -45,29 +51,9 @@ public sealed class CurrencyGrain(Rates rates) : Grain<CurrencyState>, ICurrency
 
 /*class CounterGrain*/
 
-public interface IOrder : IGrain
-{
-    Task<int> Pay(string sku, long cents, CancellationToken ct);
-}
-
-public interface IStock : IGrain
-{
-    Task<int> Reserve(int count, CancellationToken ct);
-}
-
-public sealed class Payments
-{
-    public Task ChargeAsync(long cents, string idempotencyKey, CancellationToken ct) => Task.CompletedTask;
-}
-
 public sealed class Passes
 {
     public bool IsValid(string? pass) => pass is not null;
-}
-
-public sealed class OrderState
-{
-    public bool IsPaid { get; set; }
 }
 
 static class Callers
@@ -79,7 +65,6 @@ static class Callers
 
     static async Task CallAsync(IGrainCaller grains)
     {
-        /*var count*/
         /*RequestContext.Set*/
     }
 

@@ -1,11 +1,8 @@
-// The context of the snippets in docs/guides/monitoring.md. Each comment stands for the snippet that contains its text.
-/*class OverdueOrders*/
-
+// The context of the snippet in docs/guides/monitoring.md. The comment below stands for the snippet that contains its text.
 static class Startup
 {
     static void Configure(IServiceCollection services)
     {
-        /*AddSingleton<INodeWarning>*/
         /*AddOpenTelemetry*/
     }
 }

@@ -6,7 +6,10 @@ public interface IAccount : IGrain
     Task Withdraw(long cents);
 
     Task Deposit(long cents);
+}
 
+public interface ILedger : IGrain
+{
     Task Book(Entry entry);
 }
 
@@ -26,16 +29,6 @@ public sealed class PlainOrderGrain : Grain<OrderState>, IPlainOrder
     /*new Entry*/
 }
 
-public interface IRefundingOrder : IGrain
-{
-    Task Pay(string account, long cents);
-}
-
-public sealed class RefundingOrderGrain : Grain<OrderState>, IRefundingOrder
-{
-    /*commits together with IsRefunded*/
-}
-
 public interface IPaymentService
 {
     Task ChargeAsync(long cents, string idempotencyKey, CancellationToken ct);
@@ -52,25 +45,6 @@ public sealed class InvoiceState
 }
 
 /*class InvoiceGrain*/
-
-public interface IShopInvoice : IGrain
-{
-    Task Charge(long cents, CancellationToken ct);
-}
-
-public sealed class ShopInvoiceGrain(IPaymentService payments) : Grain<InvoiceState>, IShopInvoice
-{
-    /*to.Account("shop")*/
-}
-
-public interface IBank
-{
-    Task TransferAsync(long cents, string reference);
-}
-
-/*class PayoutGrain*/
-
-/*interface IScoreboard*/
 
 static class Caller
 {

@@ -8,23 +8,3 @@ using ActorCluster;
 #endif
 
 /*interface IAccount*/
-
-/*record OrderV0*/
-
-public interface IOrder : IGrain
-{
-    Task Ship();
-}
-
-public sealed class OrderGrain : Grain<OrderState>, IOrder
-{
-    public Task Ship() => Task.CompletedTask;
-}
-
-static class Startup
-{
-    static void Configure(IServiceCollection services)
-    {
-        /*MigrateFrom*/
-    }
-}
