@@ -34,7 +34,8 @@ def check_unchanged_values(folder):
 
 
 def check_documented_installations():
-    commands = re.findall(r"^helm install (.*)", Path("deploy/README.md").read_text().replace("\\\n", ""), re.MULTILINE)
+    pages = Path("deploy/README.md").read_text() + Path("docs/guides/production.md").read_text()
+    commands = re.findall(r"^helm install (.*)", pages.replace("\\\n", ""), re.MULTILINE)
     assert commands, "deploy/README.md has no installation"
     for command in commands:
         nodes = run("helm", "template", *shlex.split(command), VERSION, "--show-only=templates/statefulset.yaml")
