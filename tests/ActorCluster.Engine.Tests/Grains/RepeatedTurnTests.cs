@@ -4,7 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Engine.Tests.Grains;
 
-/// <summary>Tests what may happen twice when a response is lost (docs/guides/grains.md).</summary>
+/// <summary>Tests what may happen twice when a response is lost (docs/guides/running-again.md).</summary>
 public class RepeatedTurnTests
 {
     /// <summary>Increments a counter in another grain and optionally stores the result.</summary>
