@@ -32,9 +32,6 @@ public sealed class CheckoutTests(ITestOutputHelper output)
         using var cluster = await (network is null
             ? ProcessCluster.StartAsync(partitions: 6, nodes: Members, more: _ => options, program: Program)
             : ProcessCluster.StartAsync(network, Members, partitions: 6, _ => options, Program));
-
-        // The first handovers of a new cluster can lose a run too, and the scenario allows that only during its own faults.
-        await cluster.BalanceLeadersAsync();
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
         await new CheckoutScenario(client, cluster.Nodes, network, output).RunAsync(Checkouts);
     }

@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Calls;
 
-/// <summary>Stores what a caller's retry needs to continue a run, because that caller keeps nothing but its idempotency key.</summary>
+/// <summary>Stores what a retry needs to continue a run, because its caller may keep nothing but the identity of the call.</summary>
 interface IRunRecord
 {
     /// <summary>Waits until the run is stored, which no request may precede. The failure is <c>Conflict</c> if another run is stored.</summary>

@@ -71,7 +71,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Gets the ID of the call that the handler serves.</summary>
     public ulong Parent => origin.ParentLow;
 
-    /// <summary>Gets the record of a call with an idempotency key, or null.</summary>
+    /// <summary>Gets the record of a delivery or of a call with an idempotency key, or null.</summary>
     public IRunRecord? Record { get; init; }
 
     /// <inheritdoc cref="NestedRequest.RetryWindowMs"/>

@@ -5,6 +5,7 @@ using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;
@@ -229,19 +230,27 @@ public sealed class Turn : ICallingTurn
         if (TurnIds.OriginOfCalls(this) is not { } origin) return null;
         var call = _request.Call!;
         var isRepeatable = _request.Handler.Traits.IsRepeatable || (Grain.Options.AllowRepeatedCalls ?? Grain.Scope.AllowsRepeatedCalls);
-        var isKeyed = _request.Origin == CallOrigin.KeyedCall && !isRepeatable && Grain.Scope.Level() >= Capabilities.ContinuedRuns;
+        var continuesRuns = Grain.Scope.Level() >= Capabilities.ContinuedRuns;
         var known = call.KeyedRun?.LateCalls ?? Grain.FailedRuns.LateCallsOf(origin.ParentLow);
         var calls = new NestedCalls(origin, call.Chain.Count)
         {
             LateCalls = known is null ? call.LateCalls : ByteString.CopyFrom([.. known, .. call.LateCalls]),
             IsRepeatable = isRepeatable,
-            ContinuesRuns = Grain.Scope.Level() >= Capabilities.ContinuedRuns,
-            Record = isKeyed && Grain.Client is { } client
-                ? new KeyedRunRecord(Grain, client.Caller, call.Session, TurnIds.KeyedRunOf(this, call, origin))
-                : null,
+            ContinuesRuns = continuesRuns,
+            Record = continuesRuns && !isRepeatable ? RecordOf(call, origin) : null,
         };
         Interlocked.CompareExchange(ref _nested, calls, null);
         return _nested;
+    }
+
+    IRunRecord? RecordOf(GrainCall call, NestedRequest origin)
+    {
+        if (Grain.Client is not { Caller: var caller }) return null;
+        if (_request.Origin == CallOrigin.KeyedCall) return new KeyedRunRecord(Grain, caller, call.Session, TurnIds.KeyedRunOf(this, call, origin));
+
+        // The calls of a stateless worker do not pass a partition's leader, which would find the record.
+        var isDelivery = _request.Origin.IsDelivery() && Grain.Form != GrainForm.Worker;
+        return isDelivery ? new FailedDeliveryRecord(Grain.Kind, Grain.Identity, call, caller) : null;
     }
 
     /// <summary>Makes a turn the current one until the scope is disposed.</summary>

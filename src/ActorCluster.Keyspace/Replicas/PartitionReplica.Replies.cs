@@ -22,6 +22,9 @@ public sealed partial class PartitionReplica
     /// <summary>Gets the size that counts toward a split. Stored replies expire within minutes, whereas a partition stays.</summary>
     public long DataBytes => Math.Max(0, StateBytes - ReplyBytes);
 
+    /// <inheritdoc cref="IdempotencyTable.HasRuns"/>
+    internal bool HasRuns => machine.Answered.HasRuns;
+
     /// <inheritdoc cref="IdempotencyTable.FindRun"/>
     internal KeyedRun? FindRun(SessionRef keyed) => machine.Answered.FindRun(keyed);
 

@@ -32,8 +32,9 @@ sealed class StartService(KeyspaceState state, KeyspaceOptions options, Deadline
         if ((CallLimits.CheckKey("kind", start.Kind) ?? CallLimits.CheckKey("identity", start.Identity)) is { } invalid) return invalid;
         if (start.Keyed is { Run: null } or { Id: not ['\n', ..] }) return Failures.NotExecuted(ErrorCode.InvalidArgument, "the run is incomplete");
 
-        // The failure of a run replaces its record, so even a full node accepts it.
-        var admission = _dispatcher.Admit(RequestTarget.OfKey(start.Identity), needsMemory: start.Keyed?.HasFailed != true);
+        // The failure of a run that has begun replaces its record, so even a full node accepts it.
+        var needsMemory = start.Keyed is not { HasFailed: true, Run.BeganMs: > 0 };
+        var admission = _dispatcher.Admit(RequestTarget.OfKey(start.Identity), needsMemory: needsMemory);
         if (admission.IsRejected) return admission.Failure;
         if (start.Keyed is not null && state.TooNew(Capabilities.ContinuedRuns) is { } tooNew) return tooNew;
 

@@ -56,6 +56,64 @@ public sealed class ThrowingHandlerTests : FailoverTest
     });
 
     [Theory]
+    [InlineData(Trigger.Send)]
+    [InlineData(Trigger.Reminder)]
+    public void A_refund_is_not_forgotten_when_leaders_are_handed_over(Trigger trigger)
+    {
+        // Both transfers must fall between the failure and its retry, so the sender's transfer starts at several moments.
+        Assert.All((int[])[0, 2, 5, 10, 20, 40], leadMs => Run(async () =>
+        {
+            _mails = 0;
+            var sender = await ElsewhereAsync();
+            var pay = Script(async me =>
+            {
+                await me.Probe("bank").Add(5);
+                if (++_mails == 1)
+                {
+                    await me.Probe("refunds").Add(5);
+                    HandOver("a");
+                    await Delay(100);
+                    HandOver(sender);
+                    await Delay(leadMs);
+                    throw new TimeoutException();
+                }
+
+                me.State.Cents++;
+            });
+            await (trigger == Trigger.Send
+                ? Probe(sender).Plain(Script(me => me.Send(to => to.Probe("a").Plain(pay))))
+                : Schedule(trigger, a => a.Plain(pay)));
+            Assert.Equal((0, 5, 5), (await SettledAsync("a"), await Probe("bank").Balance(), await Probe("refunds").Balance()));
+            Assert.Contains("may have undone", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+        }));
+
+        void HandOver(string grain) => Cluster.Run.PlanTransfer(grain, Cluster.Run.Nodes.First(node => node != Cluster.Run.LeaderOf(grain)));
+    }
+
+    [Fact]
+    public void A_refund_is_not_forgotten_when_the_sender_loses_its_leader_during_a_handover() => Run(async () =>
+    {
+        var sender = await ElsewhereAsync();
+        var pay = Script(async me =>
+        {
+            await me.Probe("bank").Add(5);
+            if (++_mails == 1)
+            {
+                await me.Probe("refunds").Add(5);
+                var lost = Cluster.Run.LeaderOf(sender);
+                Cluster.Run.PlanTransfer("a", Cluster.Run.Nodes.Single(node => node != lost && node != Cluster.Run.LeaderOf("a")));
+                await Task.WhenAny(Cluster.FailLeaderAsync(sender), Delay(50));
+                throw new TimeoutException();
+            }
+
+            me.State.Cents++;
+        });
+        await Probe(sender).Plain(Script(me => me.Send(to => to.Probe("a").Plain(pay))));
+        Assert.Equal((0, 5, 5), (await SettledAsync("a"), await Probe("bank").Balance(), await Probe("refunds").Balance()));
+        Assert.Contains("may have undone", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+    });
+
+    [Theory]
     [InlineData(Trigger.Send, true, false)]
     [InlineData(Trigger.Send, false, false)]
     [InlineData(Trigger.Reminder, true, false)]

@@ -9,6 +9,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
+using Google.Protobuf;
 using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
@@ -196,8 +197,19 @@ sealed class CallRouter(
         var call = attempt.Request.Call;
         // A new leader has applied its log by the time that it has an activation.
         if (call.Session is { IdempotencyKey.Length: > 0 } keyed) call.KeyedRun = replica.FindRun(keyed);
+        else if (replica.HasRuns && CallOrigins.Of(call).IsDelivery()) AddStoredLateCalls(attempt.Request, replica);
         // The continuation of a caller in this process is application code, which must not run in a mailbox.
         attempt.ResumesElsewhere = !isRemote && call.Transaction is null && node.Scheduler.HasThreads;
+    }
+
+    /// <summary>Adds what an earlier attempt of a delivery has told a leader that its sender no longer has.</summary>
+    static void AddStoredLateCalls(CallGrain request, PartitionReplica replica)
+    {
+        foreach (var call in request.Call.Followers.Prepend(request.Call))
+        {
+            if (replica.FindRun(TurnIds.KeyOfDelivery(request.Kind, request.Identity, call)) is { } run && !run.LateCalls.Equals(call.LateCalls))
+                call.LateCalls = ByteString.CopyFrom([.. run.LateCalls, .. call.LateCalls]);
+        }
     }
 
     /// <summary>Passes an attempt to its activation, which replies to it. The activation is null if the directory did not have it yet.</summary>

@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Grains.Turns;
 
-/// <summary>The late calls of an activation's last failed deliveries. Their senders store them too, unless the reply gets lost.</summary>
+/// <summary>The late calls of an activation's last failed deliveries. A retry needs them if neither the reply nor a record has kept them.</summary>
 /// <param name="Runs">Each call's ID with its late calls, oldest first.</param>
 sealed record FailedRuns((ulong Call, ByteString LateCalls)[] Runs)
 {

@@ -69,6 +69,13 @@ static class TurnIds
         BeganMs = (ulong)turn.Now.ToUnixTimeMilliseconds(),
     };
 
+    /// <summary>Returns the key under which the late calls of a failed message or tick are stored. No caller's key contains a tab.</summary>
+    public static SessionRef KeyOfDelivery(string kind, string identity, GrainCall call)
+    {
+        var (high, low) = Digest($"{NameOf(call)}");
+        return PartitionRequest.SessionOf($"failed\t{high:x16}{low:x16}", kind, identity);
+    }
+
     /// <summary>Returns the request that records the start of a turn's handler, or null if its call is never retried.</summary>
     public static RecordStart? StartOf(Turn turn)
     {

@@ -103,8 +103,11 @@ public sealed class IdempotencyTable
     /// <summary>Returns the ID under which the run of a grain call with a key is stored. No caller's key contains a tab.</summary>
     internal static string RunIdOf(SessionRef keyed) => $"\nrun\t{Math.Max(keyed.Principal, Principals.Node):x}\t{keyed.IdempotencyKey.AsSpan(1)}";
 
+    /// <summary>Gets whether <see cref="FindRun"/> can find anything. Any thread may read this property.</summary>
+    internal bool HasRuns => !_runs.IsEmpty;
+
     /// <summary>Returns the run that a grain call with a key continues, or null. Any thread may call this method.</summary>
-    internal KeyedRun? FindRun(SessionRef keyed) => _runs.IsEmpty ? null : _runs.GetValueOrDefault(RunIdOf(keyed));
+    internal KeyedRun? FindRun(SessionRef keyed) => HasRuns ? _runs.GetValueOrDefault(RunIdOf(keyed)) : null;
 
     /// <summary>Stores a run, and begins its time again. A handler that has not seen what is stored could repeat or omit a call.</summary>
     internal CommandReply Record(RecordRun record, ulong version)
