@@ -70,7 +70,7 @@ public sealed class CommitTimeTests : IAsyncLifetime
         await CommitAsync(transaction);
 
         Assert.Equal(["open", "open"], await StatesAtAsync(aheadOfAllPartitions));
-        Assert.Equal(["closed", "closed"], await StatesAtAsync((await new TableCopy(Tables).LatestAsync(default))!.Value));
+        Assert.Equal(["closed", "closed"], await StatesAtAsync(await new TableCopy(Tables).LatestAsync(default)));
     }
 
     [Fact]
