@@ -24,7 +24,7 @@ public sealed class RepairSimulationTests : FeatureTest
             await Task.WhenAll(DepositAllAsync(), RepairAllAsync());
             Assert.Equal(1 + Deposits + (Repairs * Bonus), await BalanceAsync("a"));
 
-            await RetryAsync(() => Cluster.Repair(1).DeleteStateAsync(Kind, "a", ifVersion: null));
+            await DeleteAsync();
             Assert.Equal(0, await BalanceAsync("a"));
         });
         Assert.True(coverage.Counts["repair committed"] > Seeds * Repairs);
@@ -50,6 +50,24 @@ public sealed class RepairSimulationTests : FeatureTest
             while (!await RetryAsync(() => TryAddBonusAsync(done))) _conflicts++;
             Assert.Equal(done + 1, await BalanceAsync("a") / Bonus);
             await Delay(Cluster.Random.Next(300));
+        }
+    }
+
+    async Task DeleteAsync()
+    {
+        var attempts = 0;
+        try
+        {
+            await RetryAsync(() =>
+            {
+                attempts++;
+                return Cluster.Repair(1).DeleteStateAsync(Kind, "a", ifVersion: null);
+            });
+        }
+        catch (RequestFailedException e) when (attempts > 1)
+        {
+            // An attempt with an unknown outcome has deleted it.
+            Assert.Equal(ErrorCode.NotFound, e.Error);
         }
     }
 

@@ -122,7 +122,7 @@ public sealed class RoundTripTests : IDisposable
     [Theory]
     [InlineData("""{"~type":"Highlight","Colour":"red"}""", true)]
     [InlineData("""{"~type":"Highlight","Colour":null}""", false)]
-    [InlineData("""{"~type":"Highlight","Color":"red","Added":0}""", false)]
+    [InlineData("""{"~type":"Highlight","Color":"red","Added":null}""", false)]
     [InlineData("""{"~type":"Highlight"}""", false)]
     public void A_call_whose_argument_has_a_renamed_property_waits_for_a_deployment(string json, bool waits)
     {

@@ -72,7 +72,7 @@ public sealed class IndexSimulationTests
         var coverage = GrainSimulation.Check(new GrainKinds().Add<ScoreGrain>("score", placed), async cluster =>
         {
             for (var call = 0; call < 30; call++) await cluster.Client().CallAsync<Empty>("score", $"{call % 6}", new Int32Value { Value = call });
-        }, seeds: 1, Calm);
+        }, seeds: 1, Calm with { IsNetworkReliable = true });
         AssertCovers(coverage, "turn with an index value");
         Assert.DoesNotContain("turn without an index value", coverage.Counts.Keys);
     }

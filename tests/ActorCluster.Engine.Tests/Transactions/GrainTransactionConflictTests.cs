@@ -15,6 +15,9 @@ public sealed class GrainTransactionConflictTests
 {
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Faults = [] };
 
+    /// <summary>A lost message keeps a lock for seconds, so the writers that wait for it would miss their deadlines.</summary>
+    static readonly GrainSimulationOptions Lossless = Calm with { IsNetworkReliable = true };
+
     /// <summary>The table client of the node that started last.</summary>
     TableClient? _tables;
 
@@ -59,7 +62,7 @@ public sealed class GrainTransactionConflictTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_slow_transaction_gets_an_item_that_others_write_constantly(bool inTransactions) => Run(Calm, async cluster =>
+    public void A_slow_transaction_gets_an_item_that_others_write_constantly(bool inTransactions) => Run(Lossless, async cluster =>
     {
         var grains = cluster.Client();
         var (added, attempts) = (await grains.Clerk("till").Collect("ann", 1), 0);
