@@ -5,6 +5,7 @@ images.py [ARGUMENT...]: more for `dotnet publish`. Run it from the repository's
 import json
 import os
 import re
+import secrets
 import shutil
 import signal
 import subprocess
@@ -18,6 +19,7 @@ from asking import until
 from base_registry import USER, base_image
 
 CLUSTER, HTTP = "127.0.0.1:14084", "127.0.0.1:14094"
+SECRET = secrets.token_urlsafe(32)
 
 
 def publish(project, base, folder):
@@ -51,6 +53,8 @@ def start(config, root):
     variables = {name: below(value) for name, value in (variable.split("=", 1) for variable in config["Env"]) if name not in ("PATH", "ASPNETCORE_HTTP_PORTS")}
     variables |= {"HOME": below("/home/app"), "ASPNETCORE_URLS": f"http://{HTTP}"}
     given = {"Name": "n1", "Listen": CLUSTER, "Seeds": CLUSTER, "Expect": "1", "Http": HTTP, "Partitions": "1", "KeysOn": "Disk", "SnapshotEntries": "4"}
+    (root / "secret").write_text(SECRET)
+    given["ClusterSecret"] = below("/secret")
     variables |= {f"ActorCluster__{name}": value for name, value in given.items()}
     user = {"user": int(config["User"]), "group": int(config["User"]), "extra_groups": []} if os.geteuid() == 0 else {}
     program, *arguments = config["Entrypoint"] + (config.get("Cmd") or [])
@@ -60,7 +64,7 @@ def start(config, root):
 def fill(pages, data):
     """Writes until RocksDB has made a file. It is loaded only for a snapshot of more than a MiB."""
     for key in range(120):
-        until(HTTP, f"{pages}/v1/kv/large-{key}", "PUT", bytes(256 * 1024))
+        until(HTTP, f"{pages}/v1/kv/large-{key}", "PUT", bytes(256 * 1024), token=SECRET)
         if any(name.endswith(".sst") for _, _, names in os.walk(data) for name in names):
             return
         time.sleep(0.25)
@@ -83,9 +87,10 @@ def check(project, name, program, pages, variables, base, folder):
     node = start(config, root)
     try:
         until(HTTP, f"{pages}/health")
-        until(HTTP, f"{pages}/v1/kv/greeting", "PUT", b"from an image")
+        until(HTTP, f"{pages}/v1/kv/greeting", status=401)
+        until(HTTP, f"{pages}/v1/kv/greeting", "PUT", b"from an image", token=SECRET)
         fill(pages, root / "home/app/data")
-        assert until(HTTP, f"{pages}/v1/kv/greeting") == "from an image"
+        assert until(HTTP, f"{pages}/v1/kv/greeting", token=SECRET) == "from an image"
         mapped = Path(f"/proc/{node.pid}/maps").read_text()
         assert any(file in mapped for file in natives), f"none of {natives} is loaded"
     finally:

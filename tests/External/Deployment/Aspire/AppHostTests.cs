@@ -47,8 +47,8 @@ public sealed class AppHostTests : IDisposable
     public async Task Only_a_node_on_this_machine_runs_in_Development(string operation, string? expected)
     {
         var builder = DistributedApplication.CreateBuilder(["--environment", "Development", "--operation", operation]);
-        builder.AddActorCluster<Projects.AppHost>("embedded", nodes: 1);
-        builder.AddActorCluster("store", nodes: 1).WithApplicationNodes<Projects.AppHost>("application", nodes: 1);
+        builder.AddActorCluster<NeverStarted>("embedded", nodes: 1);
+        builder.AddActorCluster("store", nodes: 1).WithApplicationNodes<NeverStarted>("application", nodes: 1);
 
         var nodes = builder.Resources.OfType<ProjectResource>().ToList();
         Assert.Equal(2, nodes.Count);
@@ -118,5 +118,12 @@ public sealed class AppHostTests : IDisposable
         (await web.PutAsync("/notes/greeting?text=hello", null, Soon)).EnsureSuccessStatusCode();
         Assert.Equal("hello", await web.GetStringAsync("/notes/greeting", Soon));
         return web;
+    }
+
+    sealed class NeverStarted : IProjectMetadata
+    {
+        public string ProjectPath => Path.Combine(Projects.AppHost.ProjectPath, "AppHost.csproj");
+
+        public LaunchSettings LaunchSettings { get; } = new();
     }
 }
