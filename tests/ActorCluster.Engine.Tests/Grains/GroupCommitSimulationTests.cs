@@ -198,6 +198,10 @@ public sealed class GroupCommitSimulationTests
         foreach (var earlier in _shown) Assert.True(lines.Take(earlier.Length).SequenceEqual(earlier), "uncommitted lines left the activation");
         if (fault != JournalFault.None) return;
         Assert.Distinct(lines);
-        Assert.Equal(lines, Lines(cluster, "copy"));
+
+        // The faults can kill four nodes during the same message, which the crash policy must then reject.
+        Assert.All(cluster.DeadLetters, letter => Assert.Matches("crashed 4 times|nodes were lost while it ran", letter.Failure.Message));
+        var dead = cluster.DeadLetters.Select(letter => letter.Message.ToStringUtf8().Trim().Trim('"'));
+        Assert.Equal(lines.Except(dead), Lines(cluster, "copy"));
     }, seeds, options);
 }

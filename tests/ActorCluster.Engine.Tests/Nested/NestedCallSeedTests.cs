@@ -81,7 +81,9 @@ public sealed class NestedCallSeedTests
                 }
                 catch (RequestFailedException e)
                 {
-                    if (!passesClock) Assert.DoesNotContain("with a different result", e.Message, StringComparison.Ordinal);
+                    // An earlier attempt with the same key can store its failure while the next one starts.
+                    var isOvertaken = e.Message.Contains("Retry with the same key", StringComparison.Ordinal);
+                    if (!passesClock && !isOvertaken) Assert.DoesNotContain("with a different result", e.Message, StringComparison.Ordinal);
                 }
             }
         }));
@@ -89,13 +91,21 @@ public sealed class NestedCallSeedTests
         await cluster.HealAsync();
         await Task.Delay(TimeSpan.FromSeconds(12), cluster.Time);
         await cluster.HealAsync();
-        var charges = Enumerable.Range(0, Payers).SelectMany(payer => cluster.State<Orders>("payer", $"p{payer}").All).ToList();
-        foreach (var (charge, count) in charges.CountBy(charge => charge)) Assert.True(count == 1, $"{charge} was charged {count} times");
+
+        // A tick that the crash policy rejects is retried for a minute before it becomes a dead letter.
+        if (Missing().Any()) await Task.Delay(TimeSpan.FromMinutes(3), cluster.Time);
+        await cluster.HealAsync();
+        foreach (var (charge, count) in Charges().CountBy(charge => charge)) Assert.True(count == 1, $"{charge} was charged {count} times");
 
         // The faults can kill one node four times during the same message, which the crash policy must then reject.
         if (!passesClock) Assert.All(cluster.DeadLetters, letter => Assert.Matches("the process has crashed 4 times", letter.Failure.Message));
-        acknowledged.RemoveAll(order => cluster.DeadLetters.Any(letter => letter.Identity.Split(' ')[^1] == order));
-        Assert.Empty(acknowledged.SelectMany(order => new[] { order, $"fee {order}", $"tip {order}" }).Except(charges));
+        Assert.Empty(Missing());
+
+        IEnumerable<string> Charges() => Enumerable.Range(0, Payers).SelectMany(payer => cluster.State<Orders>("payer", $"p{payer}").All);
+
+        IEnumerable<string> Missing() => acknowledged.Except(cluster.DeadLetters.Select(letter => letter.Identity.Split(' ')[^1]))
+            .SelectMany(order => new[] { order, $"fee {order}", $"tip {order}" })
+            .Except(Charges());
     }
 
     static GrainKinds KindsOf(TimeProvider time, bool passesClock) => new GrainKinds()
