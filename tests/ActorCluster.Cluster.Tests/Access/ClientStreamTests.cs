@@ -24,8 +24,8 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
     {
         Assert.Equal(FieldsOf(LinkFrame.Descriptor), FieldsOf(StreamFrame.Descriptor));
 
-        // The versioned API is for clients, so it does not offer the fields with which an application node attaches.
-        Assert.Equal(FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed"), FieldsOf(StreamGreeting.Descriptor));
+        // The versioned API is for clients, so it does not offer the fields with which an application node attaches, or the build's level.
+        Assert.Equal(FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed", "capability"), FieldsOf(StreamGreeting.Descriptor));
         Assert.Subset(FieldsOf(LinkMessage.Descriptor), FieldsOf(StreamMessage.Descriptor));
 
         // Nor does it offer the IDs of a handler's writes, which only nodes may claim.

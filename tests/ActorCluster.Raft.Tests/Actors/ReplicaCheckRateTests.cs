@@ -36,7 +36,9 @@ public sealed class ReplicaCheckRateTests
         await cluster.StartNodeAsync(2);
         await cluster.LeaderAsync();
         var slow = await cluster.StartNodeAsync(3, machine: new WordList { Flaw = word => word + "?", Writing = () => mayHash.Wait(Soon) });
-        var found = slow.NextAsync<ReplicaDiverged>();
+
+        // If it has led a check, it may first report a difference for which it has too few hashes to name the odd replica.
+        var found = slow.FirstAsync<ReplicaDiverged>(news => news.Finding.Agreed is not null);
         await cluster.WriteAsync("word");
 
         await UntilAsync(() =>

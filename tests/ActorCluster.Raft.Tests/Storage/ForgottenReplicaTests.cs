@@ -119,7 +119,7 @@ public sealed class ForgottenReplicaTests
         ForcedRecovery.Run(_disk, Data, new NodeUid(1), [G1], "test", DateTimeOffset.UnixEpoch);
         using var again = NodeStorage.Open(_disk, Data);
         var alone = GroupConfig.Parser.ParseFrom(again.Groups.Single().Entries[^1].Payload);
-        Assert.Equal(new GroupConfig { Voters = { 1 }, Plan = 7, Forced = true }, alone);
+        Assert.Equal(new GroupConfig { Voters = { 1 }, Plan = 7, Forced = true, RecoveredMs = 1 }, alone);
     }
 
     static LogWrite Forget(GroupId group, ulong term, ulong vote) =>
