@@ -7,6 +7,7 @@ using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Backup;
@@ -135,12 +136,17 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_survive_a_backup_and_a_restore_into_other_partitions()
+    public async Task They_survive_a_backup_and_a_restore_into_other_partitions_and_an_older_cluster_rejects_them()
     {
         var source = await ConnectAsync((await StartAsync(nodes: 1, partitions: 2)).Nodes[0]);
         var letters = await MakeLettersAsync(source);
         var backup = new BackupFolder(Path.Combine(_folder, "with"));
         Assert.Equal(2u, (await source.Backups.TakeAsync(backup)).Format);
+
+        var older = await StartAsync(
+            nodes: 1, partitions: 1, options => options.Membership = options.Membership with { Capability = Capabilities.Oldest });
+        var rejected = await Assert.ThrowsAsync<BackupException>(async () => await (await ConnectAsync(older.Nodes[0])).Backups.RestoreAsync(backup));
+        Assert.Contains($"needs capability level {Capabilities.Current}", rejected.Message, StringComparison.Ordinal);
 
         var target = await ConnectAsync((await StartAsync(nodes: 1, partitions: 5)).Nodes[0]);
         await target.Backups.RestoreAsync(backup);
