@@ -3,8 +3,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Calls;
 
 /// <summary>The limits and timeouts of the calls that one process makes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CallOptions
+sealed record CallOptions
 {
     /// <summary>Gets the maximum number of requests in flight. Further requests are rejected as <c>Overloaded</c>.</summary>
     public int MaxInFlight { get; init; } = 16_384;

@@ -6,8 +6,7 @@ namespace ActorCluster.Calls;
 /// This process's cache of the partition map and the partition leaders. It is not authoritative: a node that cannot serve a request says so, and the
 /// next attempt looks the leader up again. Implementations are thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILeaders
+interface ILeaders
 {
     /// <summary>Finds the partition that holds a key, and waits for a partition map if that can help.</summary>
     /// <returns>The partition's id, or the reason why this process accepts no requests (<c>NotExecuted</c>).</returns>
@@ -35,8 +34,7 @@ public interface ILeaders
 }
 
 /// <summary>A partition and its hash range. Both bounds are inclusive.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PartitionRange(uint Partition, ulong FirstHash, ulong LastHash)
+readonly record struct PartitionRange(uint Partition, ulong FirstHash, ulong LastHash)
 {
     /// <summary>Computes the ranges of partitions from their first hashes, which must be in order.</summary>
     public static IReadOnlyList<PartitionRange> Of(IReadOnlyList<(uint Partition, ulong FirstHash)> partitions) =>

@@ -18,8 +18,7 @@ namespace ActorCluster.Calls;
 /// <param name="options">The limits and timeouts.</param>
 /// <param name="time">The clock for retry delays.</param>
 /// <param name="chance">Returns a random number from 0 to less than 1 for jitter, so that callers that fail together do not retry together.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions options, TimeProvider time, Func<double> chance)
+sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions options, TimeProvider time, Func<double> chance)
 {
     /// <summary>The maximum number of consecutive leader hints that are followed without a delay.</summary>
     const int MaxHints = 3;

@@ -9,8 +9,7 @@ namespace ActorCluster.Calls;
 /// <param name="Key">Selects the partition. It is the request's own key or identity, or any other key in that partition.</param>
 /// <param name="Effect">The effect that the request may have.</param>
 /// <param name="Build">Builds the message for an attempt, with the request's session and sequence number if it has them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef?, LinkMessage> Build)
+sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef?, LinkMessage> Build)
 {
     /// <summary>Gets the target partition, which overrides the key, or null to select the partition by the key.</summary>
     public uint? Partition { get; init; }
@@ -182,8 +181,7 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
 }
 
 /// <summary>Describes what an attempt may have done, and what makes a retry safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Effect
+enum Effect
 {
     /// <summary>A read. Any replica can serve it, and a lost attempt has no effect.</summary>
     None,

@@ -10,8 +10,7 @@ namespace ActorCluster.Calls;
 /// </summary>
 /// <param name="sessionId">The session id that the partition assigned.</param>
 /// <param name="window">The maximum span of sequence numbers from the lowest pending one to the newest.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SessionWindow(ulong sessionId, int window = SessionWindow.Largest)
+sealed class SessionWindow(ulong sessionId, int window = SessionWindow.Largest)
 {
     /// <summary>The number of sequence numbers above the lowest pending one for which a partition retains replies.</summary>
     public const int Largest = 4096;

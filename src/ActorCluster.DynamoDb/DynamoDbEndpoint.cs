@@ -13,8 +13,7 @@ using Proto.Remote.GrpcNet;
 namespace ActorCluster.DynamoDb;
 
 /// <summary>Serves the tables of a cluster to clients of Amazon DynamoDB: each request is a POST that names its operation in a header.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class DynamoDbEndpoint : HttpFrontDoor
+sealed partial class DynamoDbEndpoint : HttpFrontDoor
 {
     readonly MemoryBudget _memory;
     readonly Func<bool> _isStopping;
@@ -133,8 +132,7 @@ public sealed partial class DynamoDbEndpoint : HttpFrontDoor
 /// <param name="Guard">
 /// Authenticates callers by token. If both this and <paramref name="Keys"/> are null, every client that reaches the port has full access.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DynamoDbSettings(
+sealed record DynamoDbSettings(
     HostPort Listen,
     TlsOptions? Tls,
     MemoryBudget Memory,

@@ -2,7 +2,7 @@ using ActorCluster.DynamoDb;
 using ActorCluster.DynamoDb.Signatures;
 using ActorCluster.DynamoDb.Transfers;
 using ActorCluster.Features;
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 using Microsoft.Extensions.Logging;
 
 [assembly: NodeFeature(typeof(DynamoDbFeature))]

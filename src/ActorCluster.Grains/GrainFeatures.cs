@@ -16,10 +16,11 @@ using ActorCluster.Grains.Features.Transfer;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 using Proto;
 
@@ -95,7 +96,9 @@ sealed class GrainFeatures
         LockKeeper = locks;
         _stops.Push(() => calls.DisposeAsync().AsTask());
 
-        Host = StopLater(GrainHost.Spawn(system, Hosting, locks));
+        // The host starts before the node leads a partition, so that it misses no event.
+        var host = Props.FromProducer(() => new HostingActor(Hosting, locks)).FailingTheNode(system, WellKnownNames.HostActor);
+        Host = StopLater(system.Root.SpawnNamed(host, WellKnownNames.HostActor));
         var activations = new ActivationControl(system.Root, Host);
         calls.Serve(handlers);
         Hosting.Placed.Serve(handlers);
@@ -134,7 +137,7 @@ sealed class GrainFeatures
 
     public GrainHosting Hosting { get; }
 
-    /// <summary>Gets the <see cref="GrainHost"/> actor.</summary>
+    /// <summary>Gets the <see cref="HostingActor"/>.</summary>
     public PID Host { get; }
 
     /// <summary>Gets the actors that follow <see cref="PartitionLeadership"/> events.</summary>

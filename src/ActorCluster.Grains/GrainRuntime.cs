@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
+using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Features.Applications;
@@ -9,6 +10,8 @@ using ActorCluster.Grains.Features.Indexes;
 using ActorCluster.Grains.Features.Statistics;
 using ActorCluster.Grains.Features.Transfer;
 using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -21,22 +24,20 @@ using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Cluster;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains;
 
 /// <summary>
 /// Assembles the keyspace and the virtual actors of one node. Use it in this order: create it; pass <see cref="Files"/> to the remote,
 /// <see cref="Lookup"/> and <see cref="ClusterKinds"/> to the cluster's configuration, and a <see cref="PartitionMapPart"/> to the coordinator; call
 /// <see cref="Start"/> once the actor system has its address; then call <see cref="Update"/> with every membership snapshot.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class GrainRuntime
+sealed partial class GrainRuntime
 {
     readonly string _nodeName;
     readonly GrainKinds _kinds;
@@ -161,7 +162,7 @@ public sealed partial class GrainRuntime
     /// Gets the kinds that this node hosts in addition to plain ones. The cluster's configuration needs them because members advertise the kinds that
     /// they host. The identity lookup activates these kinds; their props are never used.
     /// </summary>
-    public ClusterKind[] ClusterKinds => [.. _kinds.Names.Append(GrainHost.KvKind).Select(kind => new ClusterKind(kind, NeverSpawned(kind)))];
+    public ClusterKind[] ClusterKinds => [.. _kinds.Names.Append(WellKnownNames.KvKind).Select(kind => new ClusterKind(kind, NeverSpawned(kind)))];
 
     /// <summary>Starts the <c>grains</c> and <c>partitions</c> actors.</summary>
     /// <param name="system">The node's actor system, with its address set.</param>

@@ -31,7 +31,7 @@ public sealed record KeyspaceOptions
     /// <summary>
     /// The node's memory budget. When the share for state or for logs is exhausted, puts and grain turns are rejected as <c>Overloaded</c>.
     /// </summary>
-    public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess();
+    internal MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess();
 
     /// <summary>The record of the node's requests, or null if none is kept.</summary>
     internal PartitionHistory? History { get; init; }

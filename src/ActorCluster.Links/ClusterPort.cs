@@ -20,8 +20,7 @@ namespace ActorCluster.Links;
 /// The server behind a node's single cluster port. Proto.Remote accepts the connections and handles TLS; this server takes them over and serves the
 /// links, Proto.Remote's own service, and the endpoints that <see cref="Map"/> adds.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvider time, ILoggerFactory loggers) : IAsyncDisposable
+sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvider time, ILoggerFactory loggers) : IAsyncDisposable
 {
     /// <summary>
     /// The limit on concurrent calls on one HTTP/2 connection. A client queues further calls silently, so the limit must exceed the number of
@@ -136,8 +135,7 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
 }
 
 /// <summary>Extension methods that serve the links on the remote's port.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClusterPortExtensions
+static class ClusterPortExtensions
 {
     /// <summary>Serves the links on the remote's port too, with the same TLS settings.</summary>
     public static T WithClusterPort<T>(this T config, ClusterPort port) where T : RemoteConfig => config.WithListener(port.TakeOver);

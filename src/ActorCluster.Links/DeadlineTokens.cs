@@ -6,8 +6,7 @@ namespace ActorCluster.Links;
 /// Provides tokens that are canceled at a deadline, or up to <see cref="GranularityMs"/> after it. All requests whose deadlines fall in the same time
 /// slice share a token, so there is one timer per slice instead of one per request. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DeadlineTokens(TimeProvider time)
+sealed class DeadlineTokens(TimeProvider time)
 {
     /// <summary>Length of a slice, in milliseconds.</summary>
     public const int GranularityMs = 50;

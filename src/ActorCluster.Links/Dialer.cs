@@ -6,8 +6,7 @@ using Proto.Remote.GrpcNet;
 namespace ActorCluster.Links;
 
 /// <summary>HTTP/2 connections to other nodes' cluster ports.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Dialer
+static class Dialer
 {
     /// <summary>The clock of connections. Like those of Kestrel and the HTTP client, their timeouts ignore a node's own clock.</summary>
     internal static TimeProvider NetworkTime => TimeProvider.System;

@@ -6,8 +6,7 @@ using Microsoft.Net.Http.Headers;
 namespace ActorCluster.Links;
 
 /// <summary>Identifies the sender of node-to-node HTTP requests outside the links, by sending the handshake's fields as headers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Introduction
+static class Introduction
 {
     const string Address = "actorcluster-address";
     const string SystemId = "actorcluster-system";

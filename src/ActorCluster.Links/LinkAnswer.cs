@@ -3,8 +3,7 @@ using ActorCluster.Protocol.Links;
 namespace ActorCluster.Links;
 
 /// <summary>Specifies how a request ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LinkOutcome
+enum LinkOutcome
 {
     Answered,
 
@@ -19,5 +18,4 @@ public enum LinkOutcome
 /// <param name="Outcome">How the request ended.</param>
 /// <param name="Message">The response, if there is one.</param>
 /// <param name="Why">A human-readable reason if there is no response.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LinkAnswer(LinkOutcome Outcome, LinkMessage? Message, string Why);
+readonly record struct LinkAnswer(LinkOutcome Outcome, LinkMessage? Message, string Why);

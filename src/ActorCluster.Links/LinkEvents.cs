@@ -4,5 +4,4 @@ namespace ActorCluster.Links;
 /// <param name="Address">The peer's address.</param>
 /// <param name="IsUp">False if a connection attempt failed. A connection that breaks and is re-established immediately raises no event.</param>
 /// <param name="Reason">A human-readable reason why the link is down.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkChange(string Address, bool IsUp, string Reason);
+sealed record LinkChange(string Address, bool IsUp, string Reason);

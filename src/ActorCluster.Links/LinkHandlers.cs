@@ -7,16 +7,13 @@ using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 namespace ActorCluster.Links;
 
 /// <summary>Handles a one-way message. It runs on the thread that reads the link and must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate void TakeMessage(LinkPeer from, LinkMessage message);
+delegate void TakeMessage(LinkPeer from, LinkMessage message);
 
 /// <summary>Handles a request and returns its response. It starts on the thread that reads the link and must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate ValueTask<LinkMessage> AnswerQuestion(LinkPeer from, LinkMessage question);
+delegate ValueTask<LinkMessage> AnswerQuestion(LinkPeer from, LinkMessage question);
 
 /// <summary>This node's handlers by message content type. They are registered before the first connection and read by all links.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LinkHandlers
+sealed class LinkHandlers
 {
     /// <summary>An exclusive upper bound on the content field numbers.</summary>
     const int Contents = 256;

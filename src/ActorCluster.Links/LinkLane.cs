@@ -1,8 +1,7 @@
 namespace ActorCluster.Links;
 
 /// <summary>Specifies a link's lane. Each lane has its own connection, on which messages are sent in order and queue behind each other.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LinkLane
+enum LinkLane
 {
     /// <summary>The lane for log entries, requests and responses, which may queue megabytes.</summary>
     Bulk,

@@ -5,8 +5,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Links;
 
 /// <summary>Limits and timeouts for the links of one process.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkOptions
+sealed record LinkOptions
 {
     /// <summary>The maximum number of messages queued on one link. Further requests are rejected, and further one-way messages are dropped.</summary>
     public int MaxWaiting { get; init; } = 65_536;
@@ -66,7 +65,7 @@ public sealed record LinkOptions
     /// <summary>Maps a node's advertised address to the address to connect to. Null uses the advertised address.</summary>
     public Func<string, string>? Via { get; init; }
 
-    /// <summary>Whether this process opens and accepts links without HTTP/2. Otherwise it behaves like an earlier release.</summary>
+    /// <summary>Whether this process opens and accepts links without HTTP/2. Otherwise every link uses gRPC.</summary>
     internal bool IsDirect { get; init; } = true;
 
     /// <summary>Gets the function that returns all addresses of a host name.</summary>

@@ -10,8 +10,7 @@ namespace ActorCluster.Links;
 /// <param name="SystemId">The actor system ID that the peer claims.</param>
 /// <param name="Caller">The connection's remote endpoint, or null if the transport does not provide it.</param>
 /// <param name="Certificate">The certificate that TLS accepted, or null without mutual TLS.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkPeer(string Address, string SystemId, EndPoint? Caller, X509Certificate2? Certificate)
+sealed record LinkPeer(string Address, string SystemId, EndPoint? Caller, X509Certificate2? Certificate)
 {
     public bool IsNode => Address.Length > 0;
 

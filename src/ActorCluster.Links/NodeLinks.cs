@@ -10,8 +10,7 @@ namespace ActorCluster.Links;
 /// The runtime's transport to other nodes. <see cref="Send"/> is for one-way messages that may be lost; <see cref="AskAsync"/> reports whether a
 /// request got a response, was never sent, or has an unknown outcome. Clients and application nodes use links too, but accept none. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeLinks : IAsyncDisposable
+sealed class NodeLinks : IAsyncDisposable
 {
     readonly LinkOptions _options;
     readonly TimeProvider _time;

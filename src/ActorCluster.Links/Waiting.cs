@@ -1,8 +1,7 @@
 namespace ActorCluster.Links;
 
 /// <summary>Waits for responses to requests that this process handles itself.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Waiting
+static class Waiting
 {
     /// <summary>Returns the response, or null if the token is canceled first. The operation itself keeps running.</summary>
     public static ValueTask<T?> UntilAsync<T>(this ValueTask<T> answer, CancellationToken ct)

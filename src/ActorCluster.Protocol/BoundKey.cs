@@ -6,8 +6,7 @@ namespace ActorCluster.Protocol;
 /// Joins an idempotency key and its caller's principal (<see cref="Principals"/>) into one text. Endpoints pass it on in the place of the key, and
 /// partitions store it. The prefix has 37 characters and begins with a control character, so no valid key or ClientRequestToken looks like it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BoundKey
+static class BoundKey
 {
     const string Marker = "\u0001bound-to-principal:";
     const int Digits = 16;

@@ -1,8 +1,7 @@
 namespace ActorCluster.Protocol;
 
 /// <summary>Creates typed failures (guarantee G6), which distinguish requests that had no effect from those that may have had one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Failures
+static class Failures
 {
     /// <summary>Creates the failure of a request that had no effect, so that a retry is safe.</summary>
     public static Failure NotExecuted(ErrorCode code, string message) =>

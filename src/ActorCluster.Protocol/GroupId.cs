@@ -3,8 +3,7 @@ using System.Globalization;
 namespace ActorCluster.Protocol;
 
 /// <summary>The id of a Raft group. It is never reused after the group is gone.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GroupId(ulong Value) : IComparable<GroupId>
+readonly record struct GroupId(ulong Value) : IComparable<GroupId>
 {
     /// <summary>The coordinator group, which decides the membership and the partition map.</summary>
     public static readonly GroupId Coordinator = new(1);

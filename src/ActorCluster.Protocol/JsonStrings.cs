@@ -6,8 +6,7 @@ namespace ActorCluster.Protocol;
 /// Writes JSON strings that can be long. <see cref="Utf8JsonWriter"/> needs up to 30 bytes of buffers for each character that it escapes in one
 /// call, and the shared array pool keeps those for each thread. Segments keep the buffers small.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class JsonStrings
+static class JsonStrings
 {
     const int SegmentLength = 8 * 1024;
 

@@ -7,8 +7,7 @@ namespace ActorCluster.Protocol;
 /// Builds and parses lease ids. An id is the prefix of the lease's keys followed by a number, so every API can tell from the id alone which keys the
 /// lease can delete and whether a token may write them. This form is part of the storage format and must never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LeaseIds
+static class LeaseIds
 {
     /// <summary>The key whose partition stores all leases. The key itself is an ordinary key.</summary>
     public const string Home = "leases";

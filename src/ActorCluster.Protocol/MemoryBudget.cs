@@ -4,8 +4,7 @@ namespace ActorCluster.Protocol;
 /// Divides a node's memory into shares by purpose. The remainder is left for the copies that are made while a request is processed, for snapshots and
 /// for garbage. This class is thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryBudget
+sealed class MemoryBudget
 {
     const long MiB = 1024 * 1024;
 

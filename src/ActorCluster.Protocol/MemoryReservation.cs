@@ -6,8 +6,7 @@ namespace ActorCluster.Protocol;
 /// </summary>
 /// <param name="share">The share that pays for the bytes.</param>
 /// <param name="allowance">The number of bytes that are not counted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryReservation(MemoryShare share, int allowance = MemoryReservation.DefaultAllowance) : IDisposable
+sealed class MemoryReservation(MemoryShare share, int allowance = MemoryReservation.DefaultAllowance) : IDisposable
 {
     /// <summary>A quarter of the bytes that the HTTP server reads ahead on each connection, which are not counted either.</summary>
     public const int DefaultAllowance = 16 * 1024;

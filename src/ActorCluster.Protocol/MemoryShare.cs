@@ -3,8 +3,7 @@ namespace ActorCluster.Protocol;
 /// <summary>A part of a <see cref="MemoryBudget"/>. Its use is either reserved and released, or measured. It is thread-safe.</summary>
 /// <param name="content">What the share holds, as error messages name it.</param>
 /// <param name="limit">The size in bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryShare(string content, long limit)
+sealed class MemoryShare(string content, long limit)
 {
     const int MaxWaiters = 16_384;
 

@@ -6,8 +6,7 @@ namespace ActorCluster.Protocol.Membership;
 /// Caches the encoded size and hash of an observation, because every member stores it, compares it by hash and forwards it many times.
 /// Invariant: an observation does not change after either value has been read.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class Observation
+sealed partial class Observation
 {
     int _encodedBytes;
     ulong _encodedHash;

@@ -5,8 +5,7 @@ using System.Text;
 namespace ActorCluster.Protocol;
 
 /// <summary>A principal identifies the owner of a session or an idempotency key. It is stored, so these rules never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Principals
+static class Principals
 {
     /// <summary>The caller is not identified: the node does not require tokens, or release 0.2.0 has stored the record.</summary>
     public const ulong None = 0;

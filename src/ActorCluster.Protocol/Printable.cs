@@ -4,9 +4,9 @@ using System.Text;
 namespace ActorCluster.Protocol;
 
 /// <summary>Escapes user input for human-readable messages. It escapes characters that a terminal would interpret or that are invisible.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Printable
 {
+    /// <summary>Returns the text with such characters written as escape sequences.</summary>
     public static string Of(string text)
     {
         if (!text.Any(NeedsWriting)) return text;

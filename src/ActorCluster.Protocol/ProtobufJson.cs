@@ -11,8 +11,7 @@ namespace ActorCluster.Protocol;
 /// names, numbers as numbers, enums by their C# names, and fixed64 values (node uids and hashes) as 16 hexadecimal digits. The format is output-only
 /// and differs from protobuf's own JSON mapping, which writes 64-bit numbers as strings.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ProtobufJson
+static class ProtobufJson
 {
     public static void Write(Utf8JsonWriter json, IMessage message)
     {

@@ -8,7 +8,6 @@ namespace ActorCluster.Protocol;
 /// check this. It is FNV-1a over the UTF-8 bytes, finalized with the 64-bit mixer of MurmurHash3 (fmix64), because for short keys FNV alone poorly
 /// mixes the high bits, which select the partition.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StableHash
 {
     const ulong OffsetBasis = 14695981039346656037;

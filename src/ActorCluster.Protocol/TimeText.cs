@@ -3,8 +3,7 @@ using System.Globalization;
 namespace ActorCluster.Protocol;
 
 /// <summary>Parses the durations that users write in settings.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TimeText
+static class TimeText
 {
     /// <summary>A description of the accepted formats, for error messages.</summary>
     public const string Shape = "a time such as 500ms, 30s, 5m, 1h or 00:00:30";

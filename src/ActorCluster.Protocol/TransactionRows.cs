@@ -9,8 +9,7 @@ namespace ActorCluster.Protocol;
 /// Identifies the rows of a table partition that belong to transactions in progress, by the first byte of their keys. Restoring a backup depends on
 /// them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TransactionRows
+static class TransactionRows
 {
     /// <summary>
     /// The key prefix of a lock row, which holds a transaction's prepared write to an item. It has no effect until the transaction commits.

@@ -10,8 +10,7 @@ namespace ActorCluster.DiskStore;
 /// Manages a node's on-disk rows: one database for each replica with many rows, and one shared cache. Nothing in its directory needs to outlive the
 /// process, because the snapshots and the log have all the data.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DiskRows : IDisposable
+sealed class DiskRows : IDisposable
 {
     const long MiB = 1024 * 1024;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains;
 using ActorCluster.Hosting;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Tables.Typed;

@@ -11,13 +11,15 @@ using ActorCluster.Grains.Features.Clocks;
 using ActorCluster.Grains.Features.Deployments;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Hosting;
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
+using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Figures;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Typed;
@@ -146,7 +148,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     internal GrpcApi GrpcApi => field ??= CreateGrpcApi();
 
     /// <summary>Gets the low-level table API that the node's protocol endpoints use. Available after <see cref="StartAsync"/>.</summary>
-    public TableCaller Tables => field ??= StartedRuntime() is var runtime && _application is null ? _keyspace.Tables : new(runtime.Caller);
+    internal TableCaller Tables => field ??= StartedRuntime() is var runtime && _application is null ? _keyspace.Tables : new(runtime.Caller);
 
     /// <summary>
     /// Gets the address of the Amazon DynamoDB-compatible endpoint, or null if it is disabled. Available after <see cref="StartAsync"/>.
@@ -157,7 +159,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     public MembershipService Membership => OfMember(_member).Membership;
 
     /// <summary>Gets this node's replicas, including those that are no longer assigned to it. Available after <see cref="StartAsync"/>.</summary>
-    public IReadOnlyList<IReplicaGroup> Groups => OfMember(_member).Raft!.Groups;
+    internal IReadOnlyList<IReplicaGroup> Groups => OfMember(_member).Raft!.Groups;
 
     /// <summary>Gets this node's view of the keyspace. Available after <see cref="StartAsync"/>.</summary>
     internal KeyspaceState Keyspace => Runtime.State;
@@ -169,7 +171,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     internal RaftHost Raft => _member.Raft!;
 
     /// <summary>Gets the memory budget for requests, logs and state.</summary>
-    public MemoryBudget Memory { get; }
+    internal MemoryBudget Memory { get; }
 
     /// <summary>Gets human-readable warnings about this node that need an operator's attention (docs/guides/monitoring.md, warnings).</summary>
     public IReadOnlyList<string> Warnings => (_application?.Warnings ?? _member.Warnings)?.Active ?? [];

@@ -6,7 +6,7 @@ using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Remote;

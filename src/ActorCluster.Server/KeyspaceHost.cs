@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
+using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Features.Deliveries;
@@ -9,7 +10,6 @@ using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Space;
 using ActorCluster.Links;
 using ActorCluster.Membership;
-using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Keyspace;
@@ -17,11 +17,10 @@ using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Protocol.Space;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Space;
 using ActorCluster.Tables.Calls;
-using ActorCluster.TableStore.Actors;
+using ActorCluster.TableStore;
 using Proto;
 using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 

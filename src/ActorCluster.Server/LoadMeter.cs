@@ -1,6 +1,5 @@
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Proto;
 
 namespace ActorCluster;

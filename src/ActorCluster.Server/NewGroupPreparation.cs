@@ -1,12 +1,11 @@
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster;
 

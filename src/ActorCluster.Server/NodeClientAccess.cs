@@ -1,9 +1,9 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Keyspace;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Proto.Remote;
 
 namespace ActorCluster;
@@ -20,7 +20,7 @@ static class NodeClientAccess
         (MembershipService.ProbeName, null),
         (PartitionHost.ActorName, null),
         (PlacementActor.ActorName, null),
-        (GrainHost.ActorName, Locate.Descriptor.FullName),
+        (WellKnownNames.HostActor, Locate.Descriptor.FullName),
         (Admin.LeaderDiscoveryActor.Name, null),
     ];
 

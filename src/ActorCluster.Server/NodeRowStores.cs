@@ -1,12 +1,12 @@
 using ActorCluster.Client.Hosting;
 using ActorCluster.Features;
-using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Storage;
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using ActorCluster.TableStore;
 using Microsoft.Extensions.Logging;
 

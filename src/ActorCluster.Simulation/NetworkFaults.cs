@@ -7,8 +7,7 @@ namespace ActorCluster.Simulation;
 /// <param name="Duplicate">The probability that a message arrives twice.</param>
 /// <param name="Straggle">The probability that a message arrives up to <paramref name="MaxStraggleMicros"/> late.</param>
 /// <param name="MaxStraggleMicros">The maximum extra delay of a straggler.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NetworkFaults(
+sealed record NetworkFaults(
     int MinDelayMicros,
     int MaxDelayMicros,
     double Loss,

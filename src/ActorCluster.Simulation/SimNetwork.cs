@@ -6,8 +6,7 @@ namespace ActorCluster.Simulation;
 /// A simulated network of links between endpoints, which are numbered from 0. Each direction of a link has its own random number generator, and can
 /// be cut or slowed separately. A message is dropped if its link is cut when it is sent or when it would arrive.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimNetwork
+sealed class SimNetwork
 {
     readonly SimWorld _world;
     readonly Xoshiro256?[,] _random;

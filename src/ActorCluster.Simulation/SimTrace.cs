@@ -7,8 +7,7 @@ namespace ActorCluster.Simulation;
 /// The trace of a run. It keeps a hash of all events, which must be the same for two runs with the same seed, and the most recent events for a
 /// failure report.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimTrace
+sealed class SimTrace
 {
     const int Kept = 2048;
     readonly SimEvent[] _latest = new SimEvent[Kept];
@@ -52,8 +51,7 @@ public sealed class SimTrace
 }
 
 /// <summary>One event of a run. The meaning of A, B and C depends on the kind, whose text names them, as in "append index term count".</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SimEvent(long AtMicros, string Kind, ulong Node, ulong Group, ulong A, ulong B, ulong C)
+readonly record struct SimEvent(long AtMicros, string Kind, ulong Node, ulong Group, ulong A, ulong B, ulong C)
 {
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{AtMicros / 1000.0,12:F3} ms  node {Node} group {Group}  {Kind}: {A} {B} {C}");

@@ -9,8 +9,7 @@ namespace ActorCluster.Simulation;
 /// one concern does not shift any other.
 /// Invariant: time never goes backward, and only the thread that created the world steps it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimWorld
+sealed class SimWorld
 {
     readonly PriorityQueue<Action, Due> _queue = new();
     readonly Xoshiro256 _tieBreaks;

@@ -9,11 +9,10 @@ using ActorCluster.Tables.Keys;
 using Google.Protobuf;
 using Op = ActorCluster.Protocol.Tables.TableRequest.RequestOneofCase;
 
-namespace ActorCluster.TableStore.Actors;
+namespace ActorCluster.TableStore;
 
 /// <summary>Executes table requests on this node's replicas, one attempt each: writes on the leader, reads on any replica. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
+sealed class TableService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
 {
     readonly RequestDispatcher _dispatcher = new(state, deadlines);
     readonly PartitionRecords _records = new(state, options, deadlines);

@@ -16,8 +16,7 @@ namespace ActorCluster.Web;
 /// A node's HTTP API: keys, tables, grains, cluster state, metrics and the dashboard. It serves requests from the node's own
 /// <see cref="HttpServer"/> or from an application's server.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class HttpApi : IDisposable
+sealed partial class HttpApi : IDisposable
 {
     /// <summary>The API's paths, as ASP.NET Core route patterns.</summary>
     public static readonly IReadOnlyList<string> Paths =
@@ -143,8 +142,7 @@ public sealed partial class HttpApi : IDisposable
 /// <param name="Memory">The node's memory budget, or null for all the memory of this process.</param>
 /// <param name="Guard">Authenticates callers by token, or null to allow every caller that reaches the API.</param>
 /// <param name="Issuer">The OpenID Connect issuer for dashboard sign-in, or null for cluster tokens only.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HttpApiSettings(
+sealed record HttpApiSettings(
     string NodeName, TimeSpan RequestTimeout, bool Metrics = true, MemoryBudget? Memory = null, AccessGuard? Guard = null,
     OpenIdIssuer? Issuer = null)
 {

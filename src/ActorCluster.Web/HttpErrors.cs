@@ -3,8 +3,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Web;
 
 /// <summary>Maps failures to HTTP status codes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HttpErrors
+static class HttpErrors
 {
     /// <summary>
     /// Returns the status code for a failure. 4xx: the request must be changed. 503: it had no effect, and may succeed later or on another node. 504:

@@ -11,8 +11,7 @@ namespace ActorCluster.Web;
 /// <param name="memory">The node's memory budget, which limits the connections.</param>
 /// <param name="time">The clock that certificates are validated against.</param>
 /// <param name="logs">The server's logger factory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HttpServer(HttpApi api, HostPort listen, TlsOptions? tls, MemoryBudget memory, TimeProvider time, ILoggerFactory logs)
+sealed class HttpServer(HttpApi api, HostPort listen, TlsOptions? tls, MemoryBudget memory, TimeProvider time, ILoggerFactory logs)
     : HttpFrontDoor(listen, tls, memory, time, logs)
 {
     public override async ValueTask DisposeAsync()

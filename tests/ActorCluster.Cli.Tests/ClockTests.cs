@@ -1,10 +1,10 @@
 using ActorCluster.Cli.Tests.Inputs;
-using ActorCluster.Tables.Calls;
-using ActorCluster.Tables.Values;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Tables;
+using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Tests;
+using ActorCluster.Tables.Values;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Cli.Tests;

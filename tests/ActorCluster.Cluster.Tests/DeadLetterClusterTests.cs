@@ -6,6 +6,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -236,7 +237,7 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
         var cluster = await InProcessCluster.StartAsync(nodes, AddKinds, options =>
         {
             (options.DataDirectory, options.Partitions, options.RequestTimeout) = (ActorClusterOptions.InMemory, partitions, Patience);
-            options.Grains = options.Grains with { Patience = TimeSpan.FromMilliseconds(50) };
+            options.Grains = options.Grains with { DeadLetterAfter = TimeSpan.FromMilliseconds(50) };
             configure?.Invoke(options);
         });
         _running.Push(cluster);

@@ -165,7 +165,7 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.SingleNode node) :
 
         public KeyOperations Kv => _cluster.Nodes[0].Kv;
 
-        public PartitionMapView Map => PartitionMapView.Of(_cluster.Nodes[0].Membership.Current.Partitions!);
+        internal PartitionMapView Map => PartitionMapView.Of(_cluster.Nodes[0].Membership.Current.Partitions!);
 
         public async Task InitializeAsync()
         {
@@ -180,9 +180,9 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.SingleNode node) :
         }
 
         /// <summary>Returns a partition that does not own the key.</summary>
-        public PartitionView Beside(string key) => Map.Partitions.First(p => p.Id != Map.Find(key).Id);
+        internal PartitionView Beside(string key) => Map.Partitions.First(p => p.Id != Map.Find(key).Id);
 
-        public async Task<LinkMessage> AskAsync(LinkMessage question) =>
+        internal async Task<LinkMessage> AskAsync(LinkMessage question) =>
             (await _links.AskAsync(_cluster.Nodes[0].System.Address, question, TimeSpan.FromSeconds(60), Soon)).Message!;
     }
 }

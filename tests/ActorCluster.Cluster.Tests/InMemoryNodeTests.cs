@@ -74,7 +74,7 @@ public class InMemoryNodeTests
 
         Assert.Equal(
             "4 partition(s) and the coordinator lose their majority if the nodes without a disk restart together: n2, n3",
-            Keyspace.Actors.PartitionConditions.DisklessMajority(node.Keyspace).Look(false));
+            Keyspace.PartitionConditions.DisklessMajority(node.Keyspace).Look(false));
     }
 
     [Fact]

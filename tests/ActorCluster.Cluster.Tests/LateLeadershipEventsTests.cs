@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Proto;
 
 namespace ActorCluster.Cluster.Tests;

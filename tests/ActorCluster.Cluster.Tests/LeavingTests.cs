@@ -1,4 +1,4 @@
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
@@ -133,7 +133,7 @@ public class LeavingTests
         while (true)
         {
             foreach (var node in cluster.Nodes)
-                if ((await node.Membership.Coordinator!.ProposeAsync(command, Soon)).Value is CoordinatorResult { Ok: true }) return;
+                if ((await node.Membership.Coordinator!.ReplicateAsync(command, Soon)).Value is CoordinatorResult { Ok: true }) return;
         }
     }
 
@@ -147,5 +147,5 @@ public class LeavingTests
         return node.Membership.Current;
     }
 
-    static bool Leads(Raft.Actors.IReplicaGroup group) => group.Status.Role == RaftRole.Leader;
+    static bool Leads(IReplicaGroup group) => group.Status.Role == RaftRole.Leader;
 }

@@ -1,5 +1,5 @@
-using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol.Admin;
 using Proto;
 

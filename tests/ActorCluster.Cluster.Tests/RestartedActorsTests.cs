@@ -1,5 +1,5 @@
 using ActorCluster.Admin;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 
 namespace ActorCluster.Cluster.Tests;

@@ -1,4 +1,4 @@
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Cluster.Tests;

@@ -27,7 +27,7 @@ public sealed class ApplicationRolloutTests(ITestOutputHelper output) : IDisposa
         var canary = TimeSpan.FromSeconds(Sweep.Size("CANARY_SECONDS", usual: 15, large: 90));
         var version1 = await Checkout.Current.BuildAsync(1, _directory);
         var version2 = await Checkout.Current.BuildAsync(2, _directory);
-        await using var cluster = new ApplicationCluster(Path.Combine(_directory, "data"), output, $"--Grains:Patience={canary * 2 / 3}");
+        await using var cluster = new ApplicationCluster(Path.Combine(_directory, "data"), output, $"--Grains:DeadLetterAfter={canary * 2 / 3}");
         await cluster.StartAsync(version1);
         var oldClient = await cluster.StartLoadAsync(version1);
 
@@ -50,7 +50,7 @@ public sealed class ApplicationRolloutTests(ITestOutputHelper output) : IDisposa
             var methods = delayed.Where(d => d.Reason == DelayReason.AwaitsDeployment).Select(d => d.MessageType.Split('/')[^1]);
             return methods.Contains("Expire") ? null : $"the delayed deliveries are {string.Join(", ", delayed)}";
         });
-        for (var node = 0; node < ApplicationCluster.Size; node++) await cluster.DeployAsync(node, version2, "--Grains:DeploymentPatience=00:00:01");
+        for (var node = 0; node < ApplicationCluster.Size; node++) await cluster.DeployAsync(node, version2, "--Grains:MaxDeploymentWait=00:00:01");
 
         var result = await Reconciliation.VerifyAsync(cluster, newClient, attempts);
         output.WriteLine(result.Summary);

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Backup;
 

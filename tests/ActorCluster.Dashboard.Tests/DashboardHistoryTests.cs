@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using ActorCluster.Grains;
+using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Grains;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Raft;
 
 namespace ActorCluster.Grains.Tests;

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains.Tests;

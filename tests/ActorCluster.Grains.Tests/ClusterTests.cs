@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -448,7 +450,7 @@ public class ClusterTests
             () => removed.Runtime.Grains.CallAsync<CounterValue>("counter", "x", new CounterAdd { Amount = 1 }, TestCluster.Soon()));
         Assert.Equal(ErrorCode.NotAMember, call.Failure.Code);
         var located = await cluster.Nodes[1].System.Root.RequestAsync<Located>(
-            PID.FromAddress(removed.System.Address, GrainHost.ActorName), new Locate { Kind = "counter", Identity = "x" }, TestCluster.Soon());
+            PID.FromAddress(removed.System.Address, WellKnownNames.HostActor), new Locate { Kind = "counter", Identity = "x" }, TestCluster.Soon());
         Assert.Equal(ErrorCode.NotAMember, located.Failure.Code);
 
         await SetAsync(MemberState.Up);

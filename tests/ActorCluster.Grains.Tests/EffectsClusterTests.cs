@@ -1,5 +1,5 @@
 using ActorCluster.Grains.Actors;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains.Tests;
@@ -54,7 +54,7 @@ public class EffectsClusterTests
     [Fact]
     public async Task An_undeliverable_message_blocks_no_others_and_its_sender_is_notified()
     {
-        await using var cluster = await StartAsync(partitions: 1, grains: new GrainOptions { DeploymentPatience = TimeSpan.FromMilliseconds(100) });
+        await using var cluster = await StartAsync(partitions: 1, grains: new GrainOptions { MaxDeploymentWait = TimeSpan.FromMilliseconds(100) });
         var grains = cluster.Nodes[0].Runtime.Grains;
         await grains.CallAsync<Empty>("numbering", "a", new StringValue { Value = "nobody" }, TestCluster.Soon()); // an unknown kind
         await grains.CallAsync<Empty>("numbering", "a", new StringValue { Value = "counter" }, TestCluster.Soon()); // does not handle it

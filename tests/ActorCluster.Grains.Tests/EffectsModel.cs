@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 

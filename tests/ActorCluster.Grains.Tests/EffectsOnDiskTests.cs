@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Storage;
 using ActorCluster.Protocol;
@@ -21,9 +22,9 @@ public sealed class EffectsOnDiskTests : EffectsPartTests, IDisposable
         Whole = (_, content, folders) => new WholeSnapshot(content, folders, [new GrainStatePart(Disk.NewStore())], Disk.NewStore()),
     };
 
-    protected override PartitionStateMachine NewMachine() => new(0, new GrainStatePart(Disk.NewStore()));
+    private protected override PartitionStateMachine NewMachine() => new(0, new GrainStatePart(Disk.NewStore()));
 
-    protected override PartitionStateMachine Restored(PartitionStateMachine machine, Random random)
+    private protected override PartitionStateMachine Restored(PartitionStateMachine machine, Random random)
     {
         if (random.Next(8) > 0) return base.Restored(machine, random); // real syncs are slow
         var kept = Store.Save(

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -92,10 +94,10 @@ public class EffectsPartTests
         Payload = Commands.Of(GrainStatePart.PartName, command.ToByteString(), null, 1, 1_000),
     })!;
 
-    protected virtual PartitionStateMachine NewMachine() => new(0, new GrainStatePart());
+    private protected virtual PartitionStateMachine NewMachine() => new(0, new GrainStatePart());
 
     /// <summary>Returns a state machine that is restored from another one's snapshot.</summary>
-    protected virtual PartitionStateMachine Restored(PartitionStateMachine machine, Random random)
+    private protected virtual PartitionStateMachine Restored(PartitionStateMachine machine, Random random)
     {
         var bytes = new MemoryStream();
         machine.Capture().WriteTo(bytes);

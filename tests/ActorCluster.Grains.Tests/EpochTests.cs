@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Model;
+
 namespace ActorCluster.Grains.Tests;
 
 public class EpochTests

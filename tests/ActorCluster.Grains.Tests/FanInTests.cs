@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf.WellKnownTypes;

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Raft;

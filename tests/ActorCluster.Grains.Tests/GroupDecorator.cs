@@ -1,8 +1,8 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Tests;
@@ -20,7 +20,7 @@ abstract class GroupDecorator(IReplicaGroup inner) : IReplicaGroup
         var command => command.Shared.SelectMany(GrainCommandsOf),
     };
 
-    public virtual Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct) => inner.ProposeAsync(command, ct);
+    public virtual Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct) => inner.ReplicateAsync(command, ct);
 
     public Task<ReadResult<T>> ReadAsync<T>(Func<IStateMachine, T> read, CancellationToken ct) => inner.ReadAsync(read, ct);
 

@@ -1,4 +1,4 @@
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Tests;
@@ -26,10 +26,10 @@ sealed class Hold
 
     sealed class Group(IReplicaGroup inner, Hold hold) : GroupDecorator(inner)
     {
-        public override async Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct)
+        public override async Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct)
         {
             await hold.PassAsync(command);
-            return await base.ProposeAsync(command, CancellationToken.None);
+            return await base.ReplicateAsync(command, CancellationToken.None);
         }
     }
 }

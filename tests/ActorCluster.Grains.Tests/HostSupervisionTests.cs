@@ -1,4 +1,4 @@
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using Proto;
 
 namespace ActorCluster.Grains.Tests;

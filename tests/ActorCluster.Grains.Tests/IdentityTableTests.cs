@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 

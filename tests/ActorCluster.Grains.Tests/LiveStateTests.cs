@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

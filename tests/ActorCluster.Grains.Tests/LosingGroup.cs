@@ -1,6 +1,5 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Tests;
@@ -20,12 +19,12 @@ sealed class LosingGroup(IReplicaGroup inner) : IReplicaGroup
 
     public GroupStatus Status => inner.Status;
 
-    public async Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct)
+    public async Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct)
     {
         switch (Interlocked.Increment(ref _count) % 6)
         {
             case 0:
-                await inner.ProposeAsync(command, ct);
+                await inner.ReplicateAsync(command, ct);
                 return Lost;
             case 2:
                 Interlocked.Exchange(ref _late, command);
@@ -34,8 +33,8 @@ sealed class LosingGroup(IReplicaGroup inner) : IReplicaGroup
                 return Lost;
         }
 
-        var result = await inner.ProposeAsync(command, ct);
-        if (Interlocked.Exchange(ref _late, null) is { } late) await inner.ProposeAsync(late, ct);
+        var result = await inner.ReplicateAsync(command, ct);
+        if (Interlocked.Exchange(ref _late, null) is { } late) await inner.ReplicateAsync(late, ct);
         return result;
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using Proto;
 using Proto.Cluster;

@@ -1,5 +1,4 @@
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorCluster.Grains.Features.Deliveries;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf.WellKnownTypes;

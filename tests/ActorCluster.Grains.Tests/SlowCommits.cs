@@ -1,4 +1,4 @@
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Tests;
@@ -23,10 +23,10 @@ sealed class SlowCommits(string identity, TimeSpan delay)
 
     sealed class Group(IReplicaGroup inner, SlowCommits commits) : GroupDecorator(inner)
     {
-        public override async Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct)
+        public override async Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct)
         {
             await commits.DelayAsync(command);
-            return await base.ProposeAsync(command, ct);
+            return await base.ReplicateAsync(command, ct);
         }
     }
 }

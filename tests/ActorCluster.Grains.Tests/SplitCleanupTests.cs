@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Tests.Collections;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Keyspace;

@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Features.Deliveries;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;

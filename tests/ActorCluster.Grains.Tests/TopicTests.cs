@@ -1,3 +1,6 @@
+using ActorCluster.Grains.BuiltIn;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

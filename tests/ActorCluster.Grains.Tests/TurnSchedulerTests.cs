@@ -1,5 +1,6 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

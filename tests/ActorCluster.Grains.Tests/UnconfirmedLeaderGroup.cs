@@ -1,6 +1,5 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Tests;
@@ -17,7 +16,7 @@ sealed class UnconfirmedLeaderGroup(IReplicaGroup inner) : IReplicaGroup
 
     public GroupStatus Status => inner.Status;
 
-    public Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct) => inner.ProposeAsync(command, ct);
+    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct) => inner.ReplicateAsync(command, ct);
 
     public Task<ReadResult<T>> ReadAsync<T>(Func<IStateMachine, T> read, CancellationToken ct)
     {

@@ -1,4 +1,3 @@
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 

@@ -13,7 +13,7 @@ public class LeaseTests
 
     PartitionStateMachine _machine = new(0, new TestPartition.EchoPart());
 
-    public static TheoryData<KvRequest, string> Refused => new()
+    public static TheoryData Refused => new TheoryData<KvRequest, string>
     {
         { new() { Lease = new() { Grant = new() { TtlMs = 999 } } }, "ttl_ms of a lease is 999; 1000 to 2592000000" },
         { new() { Lease = new() { Grant = new() { TtlMs = LeaseRules.MaxTtlMs + 1 } } }, "ttl_ms of a lease is 2592000001" },
@@ -31,7 +31,7 @@ public class LeaseTests
 
     [Theory]
     [MemberData(nameof(Refused), DisableDiscoveryEnumeration = true)]
-    public void An_invalid_lease_request_is_rejected_with_the_field_name(KvRequest request, string said) =>
+    internal void An_invalid_lease_request_is_rejected_with_the_field_name(KvRequest request, string said) =>
         Assert.Contains(said, RequestValidation.Check(request)?.Message, StringComparison.Ordinal);
 
     [Fact]

@@ -1,4 +1,3 @@
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Tests.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;

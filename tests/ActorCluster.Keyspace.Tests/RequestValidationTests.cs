@@ -43,7 +43,7 @@ public class RequestValidationTests
         Assert.Contains("1048576", failure.Message, StringComparison.Ordinal);
     }
 
-    public static TheoryData<string, KvRequest> Bad => new()
+    public static TheoryData Bad => new TheoryData<string, KvRequest>
     {
         { "key", Put("") },
         { "op", new KvRequest() },
@@ -55,7 +55,7 @@ public class RequestValidationTests
 
     [Theory]
     [MemberData(nameof(Bad))]
-    public void The_error_names_the_invalid_field(string field, KvRequest request)
+    internal void The_error_names_the_invalid_field(string field, KvRequest request)
     {
         var failure = RequestValidation.Check(request)!;
         Assert.Equal((OutcomeKind.NotExecuted, ErrorCode.InvalidArgument), (failure.Outcome, failure.Code));

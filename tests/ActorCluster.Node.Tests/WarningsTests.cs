@@ -1,14 +1,13 @@
-using ActorCluster.Hosting;
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ActorCluster.Hosting;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
-using ActorCluster.Web.Admin;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using ActorCluster.Raft.Storage;
+using ActorCluster.Web.Admin;
 using Google.Protobuf;
 
 namespace ActorCluster.Node.Tests;

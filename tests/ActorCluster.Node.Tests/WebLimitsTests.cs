@@ -21,7 +21,7 @@ public sealed class WebLimitsTests
 
     [Fact]
     public void A_replica_can_queue_all_watches_and_streams_of_one_node() =>
-        AtMost(WebLimits.Watches + WebLimits.GrpcStreams, Keyspace.Actors.KeyFeed.MaxWaiting);
+        AtMost(WebLimits.Watches + WebLimits.GrpcStreams, Keyspace.KeyFeed.MaxWaiting);
 
     static void AtMost(long value, long limit) => Assert.InRange(value, 1, limit);
 }

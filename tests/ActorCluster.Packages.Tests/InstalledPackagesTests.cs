@@ -44,7 +44,7 @@ public class InstalledPackagesTests(Installation installed)
     public void The_first_program_builds_to_at_most_15_MB_besides_RocksDB_and_without_the_AWS_SDK()
     {
         var files = new DirectoryInfo(installed.Folder("Shop/out")).GetFiles("*", SearchOption.AllDirectories);
-        Assert.Contains(files, file => file.Name == "ActorCluster.dll");
+        Assert.Contains(files, file => file.Name == "ActorCluster.Server.dll");
         Assert.All(files, file => Assert.DoesNotMatch("(?i)AWSSDK|DynamoDb", file.Name));
         string[] ofRocksDb = ["rocksdb", "DiskStore", "ZstdSharp"];
         var others = files.Where(file => !ofRocksDb.Any(name => file.Name.Contains(name, StringComparison.OrdinalIgnoreCase)));

@@ -53,7 +53,7 @@ public sealed class WorkflowFaultTests : IDisposable
 
     static bool IsSignaledEarly(int claim) => claim % 4 > 0;
 
-    static Task SignalAsync(IGrainCaller grains, int claim) => grains.Workflow<Claim>($"{claim}").SignalAsync(new Verdict(7 * claim));
+    static Task SignalAsync(IGrainCaller grains, int claim) => grains.Workflow<Claim>($"{claim}").SignalAsync(new Testing.Claims.Verdict(7 * claim));
 
     static Task KillAsync(ProcessCluster cluster, NodeProcess node)
     {

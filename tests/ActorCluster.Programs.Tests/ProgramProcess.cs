@@ -3,21 +3,18 @@ using System.Text.Json;
 
 namespace Programs;
 
-/// <summary>Runs the <see cref="ProgramHost"/> of one build, each time on the same data directory and address.</summary>
-/// <param name="assembly">The programs, compiled against that build.</param>
+/// <summary>Runs the <see cref="ProgramHost"/>, each time on the same data directory and address.</summary>
 /// <param name="program">The text that selects the programs to run, or null.</param>
-sealed class ProgramProcess(string assembly, string? program = null) : IDisposable
+sealed class ProgramProcess(string? program = null) : IDisposable
 {
-    /// <summary>A process prints nothing while it builds a release.</summary>
+    /// <summary>A large program prints nothing while it runs.</summary>
     static readonly TimeSpan LongestSilence = 5 * WaitTimeout;
 
     readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-programs-");
     readonly string _address = Ports.TakeAddress();
 
-    public static string ThisBuild => typeof(ProgramProcess).Assembly.Location;
-
     /// <summary>Runs a process, which must succeed, and returns its output.</summary>
-    public static async Task<List<string>> ReadLinesAsync(ProcessStartInfo start)
+    static async Task<List<string>> ReadLinesAsync(ProcessStartInfo start)
     {
         start.RedirectStandardOutput = start.RedirectStandardError = true;
         using var process = Process.Start(start)!;
@@ -41,7 +38,7 @@ sealed class ProgramProcess(string assembly, string? program = null) : IDisposab
     /// <summary>Runs a phase, and returns the records that it has printed.</summary>
     public async Task<IEnumerable<T>> RunAsync<T>(Phase phase)
     {
-        var start = new ProcessStartInfo("dotnet", [assembly, _directory.FullName, _address, $"{phase}"]);
+        var start = new ProcessStartInfo("dotnet", [typeof(ProgramProcess).Assembly.Location, _directory.FullName, _address, $"{phase}"]);
         start.Environment["TZ"] = phase == Phase.Restarted ? "Asia/Tokyo" : "Europe/Berlin";
         if (program is not null) start.Environment["PROGRAMS"] = program;
 

@@ -17,13 +17,13 @@ public class ProgramTests
         AssertNone(report.Warnings(program));
 
         var reference = Reference.Find(program);
-        Assert.True(reference is not null, $"{program} is missing from references.tsv. Run REWRITE=1 .ci/checks/budgets.");
+        Assert.True(reference is not null, $"Add a line to references.tsv: {Reference.From(report, program)}.");
         if (reference.Allows(report)) return;
 
         // The count includes whatever else the shared node did meanwhile, so only a node of its own can prove a program too expensive.
-        var alone = await Report.MeasureAsync(ProgramProcess.ThisBuild, program);
+        var alone = await Report.MeasureAsync(program);
         AssertNone(alone.Errors(program));
-        Assert.True(reference.Allows(alone), $"{Reference.From(alone, program, "current")} is more than twice {reference}.");
+        Assert.True(reference.Allows(alone), $"{Reference.From(alone, program)} is more than twice {reference}.");
     }
 
     // Assert.Empty would truncate the messages.

@@ -5,17 +5,12 @@ namespace Programs;
 /// <summary>A line of references.tsv: the KiB that a program allocates on the earliest measured version on which it works.</summary>
 sealed record Reference(string Program, string Version, long Small, long Large)
 {
-    const string Header = "Program\tVersion\tKiB\tKiB at ten times the size";
-
     static readonly string Path = Sources.PathOf("references.tsv");
 
-    public static Reference From(Report report, string program, string version) =>
-        new(program, version, report.Kibibytes(program, scale: 1), report.Kibibytes(program, scale: 10));
+    public static Reference From(Report report, string program) =>
+        new(program, typeof(IGrain).Assembly.GetName().Version!.ToString(3), report.Kibibytes(program, scale: 1), report.Kibibytes(program, scale: 10));
 
     public static Reference? Find(string program) => File.ReadLines(Path).Skip(1).Select(Parse).SingleOrDefault(line => line.Program == program);
-
-    public static void WriteAll(IEnumerable<Reference> references) =>
-        File.WriteAllLines(Path, [Header, .. references.Select(line => $"{line.Program}\t{line.Version}\t{line.Small}\t{line.Large}")]);
 
     /// <summary>One program misses the budget, because each turn watches all stored items that its field refers to.</summary>
     int LargeFactor => Program == "Caches.CachedView" ? 3 : 2;

@@ -3,13 +3,13 @@ namespace Programs;
 /// <summary>The measurements of all programs, from two processes that use the same data directory one after the other.</summary>
 sealed class Report(ILookup<string, Measurement> first, ILookup<string, Measurement> restarted)
 {
-    static readonly Lazy<Task<Report>> OfThisBuild = new(() => MeasureAsync(ProgramProcess.ThisBuild));
+    static readonly Lazy<Task<Report>> OfThisBuild = new(() => MeasureAsync());
 
     public static Task<Report> Current => OfThisBuild.Value;
 
-    public static async Task<Report> MeasureAsync(string assembly, string? program = null)
+    public static async Task<Report> MeasureAsync(string? program = null)
     {
-        using var process = new ProgramProcess(assembly, program);
+        using var process = new ProgramProcess(program);
         return new(await ReadAsync(Phase.First), await ReadAsync(Phase.Restarted));
 
         async Task<ILookup<string, Measurement>> ReadAsync(Phase phase) =>

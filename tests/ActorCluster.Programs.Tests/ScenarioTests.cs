@@ -37,7 +37,7 @@ public class ScenarioTests
 
     static async Task<Dictionary<string, ProgramResult>> RunAsync()
     {
-        using var process = new ProgramProcess(ProgramProcess.ThisBuild);
+        using var process = new ProgramProcess();
         var results = (await process.RunAsync<ProgramResult>(Phase.Scenarios)).ToDictionary(result => result.Program);
         if (Environment.GetEnvironmentVariable("REWRITE") == "1") Rewrite(results.Values);
         return results;

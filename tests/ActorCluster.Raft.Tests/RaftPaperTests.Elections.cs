@@ -49,7 +49,7 @@ public sealed partial class RaftPaperTests
         return world;
     }
 
-    public static TheoryData<RaftRole, RaftMessage.BodyOneofCase> RolesAndMessages
+    public static TheoryData RolesAndMessages
     {
         get
         {
@@ -67,7 +67,7 @@ public sealed partial class RaftPaperTests
     /// <summary>"If a candidate or leader discovers that its term is out of date, it immediately reverts to follower state" (5.1).</summary>
     [Theory]
     [MemberData(nameof(RolesAndMessages))]
-    public void Section_5_1_A_larger_term_in_any_message_makes_any_server_a_follower_of_that_term(RaftRole role, RaftMessage.BodyOneofCase kind)
+    internal void Section_5_1_A_larger_term_in_any_message_makes_any_server_a_follower_of_that_term(RaftRole role, RaftMessage.BodyOneofCase kind)
     {
         var world = InRole(role);
         world.Core(1).Step(FromTwo(9, Body(kind)));
@@ -77,7 +77,7 @@ public sealed partial class RaftPaperTests
     /// <summary>"If a server receives a request with a stale term number, it rejects the request" (5.1), regardless of its role.</summary>
     [Theory]
     [MemberData(nameof(RolesAndMessages))]
-    public void Section_5_1_A_message_of_a_stale_term_changes_nothing(RaftRole role, RaftMessage.BodyOneofCase kind)
+    internal void Section_5_1_A_message_of_a_stale_term_changes_nothing(RaftRole role, RaftMessage.BodyOneofCase kind)
     {
         var world = InRole(role);
         world.Stabilize(1);
@@ -193,7 +193,7 @@ public sealed partial class RaftPaperTests
     [InlineData(0, RaftRole.Candidate)]
     [InlineData(1, RaftRole.Follower)]
     [InlineData(2, RaftRole.Follower)]
-    public void Section_5_2_A_candidate_follows_a_leader_of_its_term_or_a_later_one(ulong term, RaftRole role)
+    internal void Section_5_2_A_candidate_follows_a_leader_of_its_term_or_a_later_one(ulong term, RaftRole role)
     {
         var world = InRole(RaftRole.Candidate);
         world.Core(1).Step(FromTwo(term, m => m.AppendRequest = new AppendRequest()));

@@ -13,16 +13,11 @@ public sealed class DelegateParameterTests
     [
         "ActorClusterEndpoints.MapActorCluster", "ActorClusterServices.AddActorCluster", "BackplaneServices.AddActorCluster", "GrainTest.OfKinds",
         "BackgroundWork.RunTurnAsync", "EventSourcedGrain`1.Apply", "WorkflowContext.OnUpdate", "SqlMirrorServices.AddSqlMirror",
-        "GrainRuntime.Start", "PartitionRequest.Of", "TableAdmin.ChangeAsync", "TableAdmin.DeleteAsync", "TableCaller.WriteAllAsync",
-        "GroupSimulation.Run", "SimNetwork.Post", "SimNetwork.Send", "SimTrace.set_Listener", "SimWorld.After",
         "ProtoActorServices.AddProtoActors",
     ];
 
     /// <summary>The layers below the grains, which run no application code, and the tools of the build.</summary>
-    static readonly string[] Exempt =
-    [
-        "Keyspace", "Links", "Membership", "Raft", "Remoting", "DiskStore", "TableStore", "Analyzers", "Generator", "Repository.Tests", "TestSupport",
-    ];
+    static readonly string[] Exempt = ["Membership", "Remoting", "Generator", "Repository.Tests", "TestSupport"];
 
     /// <summary>Calls of grains and observers are recorded before they return, so a <see cref="ValueTask"/> of theirs needs no await.</summary>
     static readonly string[] Recorders = ["ObserverManager`2.Notify"];

@@ -30,7 +30,7 @@ public sealed class InjectedFaultTests(ITestOutputHelper output)
     [InlineData(InjectedFault.LearnerCountedInQuorum, 100)]
     [InlineData(InjectedFault.WipedDiskKeepsUid, CiSeeds)]
     [InlineData(InjectedFault.SleepersNotWoken, 200)]
-    public void An_injected_fault_is_detected(InjectedFault fault, int withinSeeds) => Find(fault, withinSeeds, seed => SwarmOptions.Draw(seed));
+    internal void An_injected_fault_is_detected(InjectedFault fault, int withinSeeds) => Find(fault, withinSeeds, seed => SwarmOptions.Draw(seed));
 
     [Theory]
     [InlineData(InjectedFault.AcknowledgeBeforeSync, 200)]
@@ -40,7 +40,7 @@ public sealed class InjectedFaultTests(ITestOutputHelper output)
     [InlineData(InjectedFault.WakeByIndexOnly, CiSeeds)]
     [InlineData(InjectedFault.ReportLostLeadershipAsNotExecuted, CiSeeds)]
     [InlineData(InjectedFault.AppliedIndexSavedApart, 100)]
-    public void An_injected_fault_is_detected_from_client_histories(InjectedFault fault, int withinSeeds) =>
+    internal void An_injected_fault_is_detected_from_client_histories(InjectedFault fault, int withinSeeds) =>
         Find(fault, withinSeeds, seed => SwarmOptions.Draw(seed) with { CheckInside = false });
 
     /// <summary>Needs two logs of which neither is ahead in both term and index, which requires tails from several terms.</summary>

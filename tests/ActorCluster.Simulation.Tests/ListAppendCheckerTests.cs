@@ -1,4 +1,5 @@
 using ActorCluster.Simulation.Histories;
+using ActorCluster.Testing.Transactions;
 
 namespace ActorCluster.Simulation.Tests;
 

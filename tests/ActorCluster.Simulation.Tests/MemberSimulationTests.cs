@@ -1,5 +1,4 @@
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Simulation.Members;
 
 namespace ActorCluster.Simulation.Tests;
 

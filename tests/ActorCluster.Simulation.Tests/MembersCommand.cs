@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using ActorCluster.Raft;
-using ActorCluster.Simulation.Members;
 
 namespace ActorCluster.Simulation.Tests;
 

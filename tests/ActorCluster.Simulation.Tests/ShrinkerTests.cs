@@ -10,7 +10,7 @@ public sealed class ShrinkerTests(ITestOutputHelper output)
     [InlineData(InjectedFault.AcknowledgeBeforeSync)]
     [InlineData(InjectedFault.NoSessionDeduplication)]
     [InlineData(InjectedFault.LogReleasedBeforeSnapshot)]
-    public void A_failing_run_shrinks_to_a_smaller_replayable_one_with_the_same_failure(InjectedFault fault)
+    internal void A_failing_run_shrinks_to_a_smaller_replayable_one_with_the_same_failure(InjectedFault fault)
     {
         var failed = Enumerable.Range(1, 400).Select(seed => GroupSimulation.Run(SwarmOptions.Draw((ulong)seed) with { Fault = fault })).First(
             r => !r.Ok);

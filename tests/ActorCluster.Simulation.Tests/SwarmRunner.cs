@@ -11,7 +11,7 @@ namespace ActorCluster.Simulation.Tests;
 /// <param name="Fault">The fault to inject.</param>
 /// <param name="Workers">The number of concurrent runs.</param>
 /// <param name="RepeatEvery">Every nth seed runs twice and must produce the same trace; 0 disables this.</param>
-public sealed record SwarmPlan(
+sealed record SwarmPlan(
     ulong From, int Seeds, int MinCoreSteps = 0, InjectedFault Fault = InjectedFault.None, int Workers = 1, int RepeatEvery = 0)
 {
     public SwarmOptions Draw(ulong seed) => SwarmOptions.Draw(seed) with { MinCoreSteps = MinCoreSteps, Fault = Fault };
@@ -34,14 +34,14 @@ public sealed class SwarmSummary
     public Coverage Coverage { get; } = new();
 
     /// <summary>The failed run with the lowest seed.</summary>
-    public SimReport? Failed { get; private set; }
+    internal SimReport? Failed { get; private set; }
 
     public TimeSpan Elapsed { get; internal set; }
 
     /// <summary>The process's CPU time during the runs, including compilation and garbage collection.</summary>
     public TimeSpan ProcessorTime { get; internal set; }
 
-    public void Add(SimReport report)
+    internal void Add(SimReport report)
     {
         Runs++;
         Steps += report.Steps;
@@ -67,7 +67,7 @@ public static class FailureReport
     /// <summary>
     /// Returns the replay command and the failure, followed by those of a smaller run that fails the same way if a time-limited search finds one.
     /// </summary>
-    public static string Of(SimReport failed)
+    internal static string Of(SimReport failed)
     {
         var watch = Stopwatch.StartNew();
         var smaller = Shrinker.Shrink(failed, isOver: () => watch.Elapsed > ShrinkFor);
@@ -81,7 +81,7 @@ public static class SwarmRunner
 {
     /// <param name="plan">What to run.</param>
     /// <param name="each">Gets every report, one at a time, in no particular order.</param>
-    public static SwarmSummary Run(SwarmPlan plan, Action<SimReport>? each = null)
+    internal static SwarmSummary Run(SwarmPlan plan, Action<SimReport>? each = null)
     {
         var summary = new SwarmSummary();
         var gate = new Lock();

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 
 namespace ActorCluster.Tables.Tests;

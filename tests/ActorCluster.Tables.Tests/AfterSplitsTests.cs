@@ -35,7 +35,7 @@ public sealed class AfterSplitsTests
         var parent = node.Keyspace.Replica(node.Keyspace.Map!.Partitions[0].Group)!;
 
         // The parent ends its leadership when it has applied the split, and drops the state only under its next one.
-        node.System.EventStream.Subscribe<Keyspace.Actors.PartitionLeadership>(_ => initial ??= CarriedBy(parent));
+        node.System.EventStream.Subscribe<Keyspace.PartitionLeadership>(_ => initial ??= CarriedBy(parent));
         await SplitAsync(node, client, partition: 0);
 
         Assert.NotNull(initial);
@@ -47,7 +47,7 @@ public sealed class AfterSplitsTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    static WeakReference? CarriedBy(Keyspace.Actors.PartitionReplica parent) => parent.Carried is { } state ? new WeakReference(state) : null;
+    static WeakReference? CarriedBy(Keyspace.PartitionReplica parent) => parent.Carried is { } state ? new WeakReference(state) : null;
 
     static async Task SplitAsync(ClusterNode node, ActorClusterClient client, uint partition)
     {

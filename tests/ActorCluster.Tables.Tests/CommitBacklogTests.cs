@@ -3,7 +3,6 @@ using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Keys;
 using ActorCluster.TableStore;
-using ActorCluster.TableStore.Actors;
 
 namespace ActorCluster.Tables.Tests;
 

@@ -3,7 +3,7 @@ using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Keyspace;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 

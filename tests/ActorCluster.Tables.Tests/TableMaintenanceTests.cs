@@ -158,6 +158,23 @@ public class TableMaintenanceTests
         Assert.Equal(["3", "4", "5", "6"], Numbers(2));
     }
 
+    /// <summary>The splits in the logs of release 0.2.0 lack the flag, and their replay must give the state that they gave then.</summary>
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 2)]
+    public void Only_a_split_that_says_so_closes_the_shards_of_a_stream(bool closesShards, int listedShards)
+    {
+        _table.Stream = new TableStream { Id = 3, HasNew = true };
+        var rows = new MemoryRowStore();
+        var part = new TablePart(rows);
+        Apply(part, new TableCommand { Define = _table });
+        var (kept, gone) = HashRange.All.DivideAt(1UL << 63);
+
+        Assert.NotEmpty(part.Divide(new Division(0, kept, gone, new GroupId(2000)) { ClosesShards = closesShards }));
+
+        Assert.Equal(listedShards, StreamShards.Read(rows, _table.Id, _table.Stream.Id).Shards.Count);
+    }
+
     [Fact]
     public void Changes_are_recorded_for_a_day()
     {

@@ -7,7 +7,7 @@ public sealed class TablePartOnDiskTests : TablePartTests, IDisposable
 {
     TestDisk? _disk;
 
-    protected override IRowStore NewStore() => (_disk ??= new TestDisk()).NewRestlessStore(every: 7);
+    private protected override IRowStore NewStore() => (_disk ??= new TestDisk()).NewRestlessStore(every: 7);
 
     public void Dispose() => _disk?.Dispose();
 }

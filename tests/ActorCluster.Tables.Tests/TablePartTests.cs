@@ -23,7 +23,7 @@ public class TablePartTests
     public TablePartTests() => _part = new TablePart(NewStore());
 
     /// <summary>The store that holds the rows.</summary>
-    protected virtual IRowStore NewStore() => new MemoryRowStore();
+    private protected virtual IRowStore NewStore() => new MemoryRowStore();
 
     [Fact]
     public void A_partition_requires_the_table_definition_before_it_accepts_items()

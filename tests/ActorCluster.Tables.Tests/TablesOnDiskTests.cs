@@ -3,7 +3,7 @@ using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Tables;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using ActorCluster.Tables.Values;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

@@ -73,7 +73,7 @@ public sealed class CrashTests
         Faults = [],
         IsNetworkReliable = true,
         RecordsCrashes = true,
-        Grains = new() { Patience = TimeSpan.FromSeconds(5) },
+        Grains = new() { DeadLetterAfter = TimeSpan.FromSeconds(5) },
     };
 
     static Task KillAsync(GrainCluster cluster, int applicationNodes)

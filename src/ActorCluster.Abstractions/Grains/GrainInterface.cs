@@ -19,10 +19,13 @@ public sealed class GrainInterfaceAttribute(Type contract, Type reference, strin
     {
     }
 
+    /// <summary>Gets the grain interface.</summary>
     public Type Contract { get; } = contract;
 
+    /// <summary>Gets the generated class of its references.</summary>
     public Type Reference { get; } = reference;
 
+    /// <summary>Gets the kind that the interface calls by default.</summary>
     public string Kind { get; } = kind;
 
     /// <summary>Returns the declaration of the interface that a generated class is for, which is the one that inherits the most.</summary>

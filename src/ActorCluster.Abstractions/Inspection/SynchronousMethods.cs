@@ -6,7 +6,7 @@ namespace ActorCluster.Serialization;
 
 /// <summary>
 /// Determines from its IL whether a method that returns a task always completes synchronously. Reading the IL, rather than the source, also covers
-/// base classes from other assemblies and applications that were compiled against an earlier release. In case of doubt, the result is false.
+/// base classes from other assemblies. In case of doubt, the result is false.
 /// </summary>
 static class SynchronousMethods
 {

@@ -13,10 +13,13 @@ public abstract class ObserverReference
     /// <summary>Returns the methods of the observer interface.</summary>
     protected abstract ObserverMethod[] GetMethods();
 
+    /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is ObserverReference other && Id == other.Id;
 
+    /// <inheritdoc/>
     public override int GetHashCode() => Id.GetHashCode();
 
+    /// <inheritdoc/>
     public override string ToString() => Id.ToString();
 }
 
@@ -32,7 +35,9 @@ public sealed class ObserverInterfaceAttribute(Type contract, Type reference) : 
     {
     }
 
+    /// <summary>Gets the observer interface.</summary>
     public Type Contract { get; } = contract;
 
+    /// <summary>Gets the generated class of its references.</summary>
     public Type Reference { get; } = reference;
 }

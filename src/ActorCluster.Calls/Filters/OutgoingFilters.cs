@@ -5,8 +5,7 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Calls;
 
 /// <summary>Runs the filters for the calls that a process makes. This class is thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
+sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
 {
     /// <summary>The maximum total size of a call's header names and values, in bytes.</summary>
     public const int MaxHeaderBytes = 8 * 1024;

@@ -9,15 +9,20 @@ namespace ActorCluster.Calls;
 /// The key operations that nodes and clients share. Writes take effect exactly once, and reads of a single key are linearizable. A request that ends
 /// without a result throws the exception that <see cref="Error"/> creates.
 /// </summary>
-/// <param name="caller">The caller for requests that complete immediately.</param>
-/// <param name="waiting">The caller for long-polling requests, which must not use up the other requests' capacity or stall their session.</param>
-public abstract class KeyOperations(PartitionCaller caller, PartitionCaller waiting)
+public abstract class KeyOperations
 {
     /// <summary>The timeout of long-polling requests in addition to their wait time. It is long enough to outlast an election.</summary>
     public static readonly TimeSpan WaitingTimeout = TimeSpan.FromSeconds(30);
 
+    readonly PartitionCaller _caller;
+    readonly PartitionCaller _waiting;
+
+    /// <param name="caller">The caller for requests that complete immediately.</param>
+    /// <param name="waiting">The caller for long-polling requests, which must not use up the others' capacity or stall their session.</param>
+    private protected KeyOperations(PartitionCaller caller, PartitionCaller waiting) => (_caller, _waiting) = (caller, waiting);
+
     /// <summary>Gets the lease operations. A lease is a time to live that several keys share.</summary>
-    public KeyLeases Leases => field ??= new KeyLeases(caller, ErrorOf, WhenJoinedAsync);
+    public KeyLeases Leases => field ??= new KeyLeases(_caller, ErrorOf, WhenJoinedAsync);
 
     /// <summary>Gets or sets the wait of a hosted node's operations until it has joined its cluster, or null if they do not wait.</summary>
     internal Func<CancellationToken, Task>? AwaitJoin { get; set; }
@@ -63,7 +68,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     public async Task<KeyPage> ListAsync(KeyQuery query, CancellationToken ct = default)
     {
         await WhenJoinedAsync(ct).ConfigureAwait(false);
-        var (page, failure) = await KeyPages.ReadAsync(caller, query, ct).ConfigureAwait(false);
+        var (page, failure) = await KeyPages.ReadAsync(_caller, query, ct).ConfigureAwait(false);
         return page ?? throw ErrorOf(failure!, ct);
     }
 
@@ -83,13 +88,13 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     /// <param name="prefix">The prefix, or an empty string for all keys.</param>
     /// <param name="position">The position to start from, or null to start now.</param>
     public KeyWatch Watch(string prefix, string? position = null) =>
-        new(waiting, new KvRange { Prefix = prefix }, null, position, Error) { AwaitJoin = AwaitJoin };
+        new(_waiting, new KvRange { Prefix = prefix }, null, position, Error) { AwaitJoin = AwaitJoin };
 
     /// <summary>Watches one key.</summary>
     /// <param name="key">The key.</param>
     /// <param name="position">The position to start from, or null to start now.</param>
     public KeyWatch WatchKey(string key, string? position = null) =>
-        new(waiting, new KvRange { Prefix = key, To = key + '\0' }, key, position, Error) // Token permissions are checked against the prefix.
+        new(_waiting, new KvRange { Prefix = key, To = key + '\0' }, key, position, Error) // Token permissions are checked against the prefix.
         {
             AwaitJoin = AwaitJoin,
         };
@@ -124,7 +129,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
         if (reply.Failure?.Code == ErrorCode.PreconditionFailed) return null;
         if (reply.Failure is { Outcome: OutcomeKind.NotExecuted }) ct.ThrowIfCancellationRequested();
         if (reply.Failure is { } failure) throw ErrorOf(failure, ct);
-        return new KeyLock(this, name, reply.Version, ttl, began, caller.Time);
+        return new KeyLock(this, name, reply.Version, ttl, began, _caller.Time);
     }
 
     /// <summary>Converts a time to live to milliseconds, where 0 means no expiry.</summary>
@@ -140,7 +145,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     internal async Task<bool?> ExtendLockAsync(string name, ulong token, TimeSpan ttl, CancellationToken ct)
     {
         var extend = new KvExtend { Key = name, TtlMs = Milliseconds(ttl), Condition = KeyCondition.HasVersion(token).Message };
-        var (answer, failure) = await caller.CallInTimeAsync(OfLock(name, new KvRequest { Extend = extend }), ct).ConfigureAwait(false);
+        var (answer, failure) = await _caller.CallInTimeAsync(OfLock(name, new KvRequest { Extend = extend }), ct).ConfigureAwait(false);
         return failure is null ? answer!.KvReply.Found : failure.Code == ErrorCode.PreconditionFailed ? false : null;
     }
 
@@ -150,14 +155,14 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     internal async Task ReleaseAsync(string name, ulong token)
     {
         var release = new KvRequest { Delete = new KvDelete { Key = name, Condition = KeyCondition.HasVersion(token).Message } };
-        await caller.CallInTimeAsync(OfLock(name, release), CancellationToken.None).ConfigureAwait(false);
+        await _caller.CallInTimeAsync(OfLock(name, release), CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>Waits until a key is absent and this caller is first in line, and then puts the key.</summary>
     /// <returns>The reply, and a timestamp from before the put.</returns>
-    protected async Task<(KvReply Reply, long Began)> PutInTurnAsync(KvPut put, string idempotencyKey, TimeSpan wait, CancellationToken ct)
+    private protected async Task<(KvReply Reply, long Began)> PutInTurnAsync(KvPut put, string idempotencyKey, TimeSpan wait, CancellationToken ct)
     {
-        var (time, start) = (waiting.Time, waiting.Time.GetTimestamp());
+        var (time, start) = (_waiting.Time, _waiting.Time.GetTimestamp());
         while (true)
         {
             var (began, waited) = (time.GetTimestamp(), time.GetElapsedTime(start));
@@ -169,7 +174,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
             {
                 AttemptTimeout = left + KeyWatch.Answer,
             };
-            var (answer, failure) = await waiting.CallInTimeAsync(request, ct).ConfigureAwait(false);
+            var (answer, failure) = await _waiting.CallInTimeAsync(request, ct).ConfigureAwait(false);
             if (failure?.Code == ErrorCode.PreconditionFailed && !isLast)
             {
                 ct.ThrowIfCancellationRequested();
@@ -181,7 +186,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     }
 
     /// <summary>Wraps a failure in a reply.</summary>
-    protected static KvReply ReplyOf(Failure failure) => new() { Failure = failure, Version = failure.KeyVersion };
+    private protected static KvReply ReplyOf(Failure failure) => new() { Failure = failure, Version = failure.KeyVersion };
 
     /// <summary>Creates the exception for a request that ended without a result.</summary>
     /// <param name="failure">The failure, which includes whether the request may have taken effect.</param>
@@ -192,13 +197,13 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     private protected Exception ErrorOf(Failure failure, CancellationToken ct)
     {
         var error = Error(failure, null);
-        return caller.CancellationOf(error, ct) ?? error;
+        return _caller.CancellationOf(error, ct) ?? error;
     }
 
     async Task<bool> IsDoneAsync(KvRequest request, Func<KvReply, bool> isDone, CancellationToken ct)
     {
         await WhenJoinedAsync(ct).ConfigureAwait(false);
-        var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
+        var (answer, failure) = await _caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
         if (failure is null) return isDone(answer!.KvReply);
         return failure is { Code: ErrorCode.PreconditionFailed, Outcome: OutcomeKind.NotExecuted } ? false : throw ErrorOf(failure, ct);
     }
@@ -206,7 +211,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     async Task<KvReply> CallAsync(KvRequest request, CancellationToken ct)
     {
         await WhenJoinedAsync(ct).ConfigureAwait(false);
-        var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
+        var (answer, failure) = await _caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
         return failure is null ? answer!.KvReply : throw ErrorOf(failure, ct);
     }
 

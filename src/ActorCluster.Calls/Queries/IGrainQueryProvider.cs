@@ -3,8 +3,7 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Calls.Queries;
 
 /// <summary>Executes queries. The runtime's implementations of <see cref="IGrainCaller"/> implement this interface too.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IGrainQueryProvider
+interface IGrainQueryProvider
 {
     /// <summary>Executes one page of a query across all partitions.</summary>
     /// <param name="query">The query, which is not modified.</param>
@@ -14,8 +13,7 @@ public interface IGrainQueryProvider
 }
 
 /// <summary>The merged replies of the partitions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrainQueryResult
+sealed class GrainQueryResult
 {
     internal List<FoundGrain> Grains { get; } = [];
 

@@ -4,7 +4,7 @@ namespace ActorCluster.Calls;
 
 /// <summary>
 /// Distinguishes event types that have the same wire name, such as <c>OrderEvents.Deleted</c> and <c>UserEvents.Deleted</c>. It is a hash of the
-/// type's full name. It follows the JSON as whitespace, so that release 0.3.0 and other JSON parsers ignore it.
+/// type's full name. It follows the JSON as whitespace, so that JSON parsers ignore it.
 /// </summary>
 static class EventDiscriminator
 {

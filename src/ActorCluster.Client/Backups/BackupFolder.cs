@@ -65,6 +65,7 @@ public sealed class BackupFolder(string path) : IArchivePlace
         if (await ExistsAsync(name, ct)) File.Delete(Path.Combine(path, name));
     }
 
+    /// <inheritdoc/>
     public override string ToString() => path;
 
     static bool IsOfBackup(string name) => name == LockName || Array.Exists(Prefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));

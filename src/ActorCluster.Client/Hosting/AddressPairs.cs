@@ -1,8 +1,7 @@
 namespace ActorCluster.Client.Hosting;
 
 /// <summary>Parses user-written pairs of a node's address and the address at which it is reachable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AddressPairs
+static class AddressPairs
 {
     public const string Shape = "n1:4050=localhost:4051, and more behind commas";
 

@@ -7,8 +7,7 @@ namespace ActorCluster.Client.Membership;
 /// Merges the membership reports of several nodes into one sequence of changes without gaps or duplicates. After a watch has moved to another node,
 /// it finds the changes in between by comparing the lists. The class is pure and not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MembershipTracker
+sealed class MembershipTracker
 {
     readonly Dictionary<ulong, Member> _known = [];
 

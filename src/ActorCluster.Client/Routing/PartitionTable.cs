@@ -6,8 +6,7 @@ using ActorCluster.Protocol.Keyspace;
 namespace ActorCluster.Client.Routing;
 
 /// <summary>Maps keys and grain identities to partitions for one version of the partition map. This class is immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionTable
+sealed class PartitionTable
 {
     readonly ulong[] _firstHashes;
     readonly uint[] _ids;

@@ -1,8 +1,7 @@
 namespace ActorCluster.DynamoDb.Signatures;
 
 /// <summary>The access key IDs and secrets that may call the endpoint, read from a file with one pair per line.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AccessKeys
+sealed class AccessKeys
 {
     readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
 

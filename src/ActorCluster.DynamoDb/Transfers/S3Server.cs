@@ -3,8 +3,7 @@ using Amazon.Runtime;
 namespace ActorCluster.DynamoDb.Transfers;
 
 /// <summary>An S3 server and its credentials.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class S3Server
+sealed class S3Server
 {
     readonly Uri _url;
     readonly AWSCredentials _credentials;

@@ -9,7 +9,7 @@ static class WireNames
     /// <summary>Returns the name that callers send.</summary>
     public static string Of(ISymbol symbol) => PinnedOn(symbol) ?? (symbol is IMethodSymbol method ? Overloads.NameOf(method) : symbol.Name);
 
-    /// <summary>A redeclaration keeps the name of the method that it hides. That of an observer is an overload, as in release 0.5.0.</summary>
+    /// <summary>A redeclaration keeps the name of the method that it hides. That of an observer is an overload.</summary>
     public static string OfGrainMethod(IMethodSymbol method) =>
         PinnedOn(method) ?? (Redeclarations.HiddenBy(method).FirstOrDefault() is { } hidden ? OfGrainMethod(hidden) : Overloads.NameOf(method));
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Diagnostics;

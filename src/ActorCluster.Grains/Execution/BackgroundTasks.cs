@@ -3,7 +3,7 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;

@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Execution;

@@ -1,8 +1,9 @@
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

@@ -1,6 +1,6 @@
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Diagnostics;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Links;
 
 namespace ActorCluster.Grains.Execution;

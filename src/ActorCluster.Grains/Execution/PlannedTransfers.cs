@@ -1,5 +1,5 @@
 using ActorCluster.Grains.Model;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 

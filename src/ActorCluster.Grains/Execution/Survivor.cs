@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;

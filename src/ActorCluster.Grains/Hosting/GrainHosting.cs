@@ -1,6 +1,7 @@
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using Proto;
 

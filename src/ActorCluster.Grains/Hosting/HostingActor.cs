@@ -1,5 +1,5 @@
 using ActorCluster.Grains.Execution;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Grains;
 using Proto;

@@ -43,14 +43,6 @@ public sealed record GrainOptions
     /// </summary>
     public TimeSpan? MaxDeploymentWait { get; init; }
 
-    /// <summary>Gets <see cref="DeadLetterAfter"/> by its former name.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public TimeSpan Patience { get => DeadLetterAfter; init => DeadLetterAfter = value; }
-
-    /// <summary>Gets <see cref="MaxDeploymentWait"/> by its former name.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public TimeSpan? DeploymentPatience { get => MaxDeploymentWait; init => MaxDeploymentWait = value; }
-
     /// <summary>
     /// Gets the capacity of each partition's dead-letter queue, in bytes. While a queue is full, failing messages and reminders stay in place and are
     /// retried. The setting of the partition's leader applies.

@@ -4,7 +4,7 @@ using ActorCluster.Protocol.Backup;
 using ActorCluster.Raft;
 using Google.Protobuf;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Serves a captured state in pieces. The state is serialized on demand, so at most two pieces are in memory.</summary>
 sealed class CheckpointReader(IStateSnapshot state, long now) : IDisposable

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
@@ -6,14 +7,13 @@ using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using Google.Protobuf;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Serves backup checkpoints ("cuts") of the partitions that this node leads, and imports data during a restore. A checkpoint that is no longer read
 /// is released after <see cref="Kept"/>. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CutService : IDisposable
+sealed class CutService : IDisposable
 {
     /// <summary>How long an unused checkpoint is retained.</summary>
     public static readonly TimeSpan Kept = TimeSpan.FromMinutes(2);

@@ -3,16 +3,15 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Compares the wall clocks of the members, and sets the node's time to that of their majority. A minority of clocks cannot move it in either
 /// direction. This class is thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterClock(NodeLinks links, KeyspaceState state, TimeProvider time)
+sealed class ClusterClock(NodeLinks links, KeyspaceState state, TimeProvider time)
 {
     /// <summary>In a larger cluster, the members with the lowest UIDs decide.</summary>
     const int MaxClocks = 15;

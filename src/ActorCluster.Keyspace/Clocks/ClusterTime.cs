@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// The date that all features of a node use. It is the machine's wall clock while that agrees with the cluster. Otherwise, it continues from the last

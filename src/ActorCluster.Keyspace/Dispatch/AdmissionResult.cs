@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>The replica that executes a request, or the reason why this node rejects the request.</summary>
 /// <param name="Failure">The reason for the rejection, or null if the request is admitted.</param>

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Raft;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Passes requests for partitions to the features that handle them, decides whether this node may execute a request, and sets its deadline. Every

@@ -1,4 +1,4 @@
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Identifies the partition that a request is for. The default value identifies none.</summary>
 readonly record struct RequestTarget

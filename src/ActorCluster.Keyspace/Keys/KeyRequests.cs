@@ -3,7 +3,7 @@ using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Handles a replica's key operations other than plain writes: reads, scans, waits and expiry. Expiry is committed through the log, so an expired key

@@ -1,4 +1,4 @@
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Queues of requests that wait for a key to become free so that they can create it (locks). When the key is free, the longest waiter tries; the next

@@ -1,9 +1,10 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// A partition's virtual actor (kind <c>kv</c>; every key of the partition is one of its identities), for applications that message it like any other

@@ -1,17 +1,17 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Executes requests on this node's replicas, one attempt each: writes on the leader, reads on any replica. A non-leader replies with the leader's
 /// address. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KvService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
+sealed class KvService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
 {
     readonly RequestDispatcher _dispatcher = new(state, deadlines);
     readonly PartitionRecords _records = new(state, options, deadlines);

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>A reading of the partition's clock. The default value means that the clock was not read.</summary>
 /// <param name="Term">The term of the leader that read the clock. A command with this reading is appended in that term or not at all.</param>

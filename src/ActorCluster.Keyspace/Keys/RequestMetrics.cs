@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Records the duration of partition requests in their node's history, and in the process's meter ActorCluster.Keyspace.

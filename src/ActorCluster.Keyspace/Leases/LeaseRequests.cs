@@ -1,10 +1,11 @@
 using ActorCluster.Calls;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Leases;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Handles lease operations on a leader. One partition stores all leases. Each partition with leased keys queries it for leases that have ended, and

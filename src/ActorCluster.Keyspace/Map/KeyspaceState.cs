@@ -5,16 +5,14 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>The location of a partition's leader, as far as this node knows.</summary>
 /// <param name="Local">This node's replica, if it is the leader.</param>
 /// <param name="Address">The address of the leader's node, if the leader is remote.</param>
 /// <param name="Term">The leader's term, or 0 if the term is unknown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaderRoute(PartitionReplica? Local, string? Address, ulong Term)
+readonly record struct LeaderRoute(PartitionReplica? Local, string? Address, ulong Term)
 {
     public bool IsKnown => Local is not null || Address is not null;
 }
@@ -24,8 +22,7 @@ public readonly record struct LeaderRoute(PartitionReplica? Local, string? Addre
 /// any thread reads it without blocking. It is a cache and may be stale: a node that receives a misrouted request rejects it, and the caller looks up
 /// the route again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyspaceState(NodeUid self) : ILeaders
+sealed class KeyspaceState(NodeUid self) : ILeaders
 {
     /// <summary>The feature that a capability failure names by default.</summary>
     internal const string AnyFeature = "this request";
@@ -51,9 +48,6 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
 
     /// <summary>Gets the other members that report a full disk.</summary>
     internal Membership.Member[] FullDisks { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
-
-    /// <summary>Occurs when this node learns a new capability level of the cluster. Its handlers must not block.</summary>
-    internal event Action? CapabilityChanged;
 
     /// <summary>The calls that a planned transfer of leadership waits for.</summary>
     internal HandoverGate Handovers { get; } = new();
@@ -252,10 +246,8 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <returns>Whether the partition map changed.</returns>
     internal bool Update(MembershipSnapshot members)
     {
-        var level = _members.Capability;
         _members = members;
         FullDisks = [.. members.Members.Values.Where(m => m.Uid != Self && m.Impairment == Impairment.DiskFull && !m.Node.Fitness.IsRecovering)];
-        if (members.Capability != level) CapabilityChanged?.Invoke();
 
         // Without a map, no replica opens.
         if (members.IsGated || members.Partitions is not { } map || (_map is { } current && map.Version <= current.Version)) return false;

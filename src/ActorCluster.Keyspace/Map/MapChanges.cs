@@ -5,13 +5,12 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Requests changes to the partition map from any node. The coordinator's leader commits the change and returns the outcome. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MapChanges(MembershipService membership, NodeLinks links, TimeProvider time)
+sealed class MapChanges(MembershipService membership, NodeLinks links, TimeProvider time)
 {
     readonly CoordinatorLeader _leader = new(membership, links, time);
 

@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Links;
@@ -7,7 +8,7 @@ using ActorCluster.Raft;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Performs a node's part in merges. Used only on the thread of <see cref="PartitionHost"/>.</summary>
 /// <param name="state">The node's view of the keyspace.</param>

@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Loads;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Keyspace;
@@ -5,14 +6,13 @@ using ActorCluster.Protocol.Links;
 using ActorCluster.Raft;
 using MemberState = ActorCluster.Protocol.Membership.MemberState;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Measures the load of the partitions that this node leads, reports it to the coordinator's voters, and queries them for the load of all partitions.
 /// Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LoadReports(KeyspaceState state, NodeLinks links, KeyspaceOptions options, TimeProvider time) : IDisposable
+sealed class LoadReports(KeyspaceState state, NodeLinks links, KeyspaceOptions options, TimeProvider time) : IDisposable
 {
     /// <summary>The number of samples between two reports.</summary>
     const int ReportEvery = 5;

@@ -8,14 +8,13 @@ using ActorCluster.Protocol.Space;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// The <c>placement</c> actor. On the coordinator's leader, it proposes the plans of <see cref="PlacementPolicy"/> and the reports of partition
 /// leaders; on other nodes it is idle. Every proposal names the version that it is based on, so duplicate or late proposals are harmless.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PlacementActor(PlacementActor.Services services) : IActor
+sealed class PlacementActor(PlacementActor.Services services) : IActor
 {
     public const string ActorName = "placement";
 

@@ -1,7 +1,7 @@
 using System.Threading.Tasks.Sources;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>A <see cref="KeyRead"/> whose caller awaits it once.</summary>
 /// <param name="replica">The replica.</param>

@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>A call that a planned change waits for.</summary>
 readonly record struct DrainedCall(uint Partition, string Kind, string Identity, string Method);

@@ -1,8 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>A linearizable read of one key or grain, which ends once. This class is thread-safe.</summary>
 abstract class KeyRead(PartitionReplica replica) : PendingRead

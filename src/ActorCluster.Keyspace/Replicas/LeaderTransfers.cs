@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Transfers the partitions that a node leads to their preferred leaders, or to any fit replica while the node is impaired. It is not thread-safe.

@@ -3,17 +3,15 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Published on the actor system's event stream when this node starts leading a partition (the first entry of its term is applied, so it may activate
 /// grains) and when it stops. In between, no other node commits anything in that term.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionLeadership(PartitionView Partition, ulong Term, bool Leads)
+sealed record PartitionLeadership(PartitionView Partition, ulong Term, bool Leads)
 {
     /// <summary>Gets the generation of new epochs. It exceeds the partition's generation after a restore or a forced recovery.</summary>
     public uint EpochGeneration { get; init; } = Partition.Generation;

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Tracks replicas that serve no requests: those removed from this node in the map, until their groups are known to have excluded them, and those of

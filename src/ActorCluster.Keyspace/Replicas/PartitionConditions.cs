@@ -1,14 +1,13 @@
 using System.Globalization;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Warning conditions about a node's partitions, for <see cref="NodeWarnings"/>. Each clears 5% below its threshold.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PartitionConditions
+static class PartitionConditions
 {
     const long MiB = 1024 * 1024;
 

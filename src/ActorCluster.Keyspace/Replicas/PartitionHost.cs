@@ -1,21 +1,21 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// The <c>partitions</c> actor. It hosts the replicas that the committed partition map assigns to this node, and a KV grain for each partition that
 /// this node leads. While the map shows a partition's replicas as changing, its leader changes the group's members and reports completion. Invariant:
 /// a replica is opened only if the map names this node's UID, so a node that lost its disk (and with it its UID) never votes in an old group.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionHost : IActor
+sealed class PartitionHost : IActor
 {
     public const string ActorName = "partitions";
 

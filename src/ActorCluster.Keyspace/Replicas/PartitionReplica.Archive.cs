@@ -1,10 +1,10 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 // The steps of a continuous backup's checkpoint. docs/internals/backups.md explains why the result is consistent.
-public sealed partial class PartitionReplica
+sealed partial class PartitionReplica
 {
     /// <summary>Gets the identity of the applied state. It is exact only on the thread that applies entries.</summary>
     internal ArchiveMark Mark => new() { Group = partition.Group.Value, Generation = machine.Place.EpochGeneration, Index = machine.AppliedIndex };

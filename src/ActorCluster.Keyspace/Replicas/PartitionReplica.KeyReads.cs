@@ -1,10 +1,10 @@
 using ActorCluster.Protocol;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 // The reads of one key or grain. They need no thread switch once they are confirmed, unless the replica is busy.
-public sealed partial class PartitionReplica
+sealed partial class PartitionReplica
 {
     /// <summary>The state, for a read that the group lets run.</summary>
     internal PartitionStateMachine Machine => machine;

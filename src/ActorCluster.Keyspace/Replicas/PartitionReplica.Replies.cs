@@ -1,9 +1,10 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 // The replies that a partition stores for retries: their size, and their expiry while nothing is written.
-public sealed partial class PartitionReplica
+sealed partial class PartitionReplica
 {
     int _isPassingTime;
 

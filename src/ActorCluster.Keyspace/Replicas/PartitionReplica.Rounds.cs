@@ -2,13 +2,12 @@ using ActorCluster.Keyspace.Batching;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 // The writes that share rounds of consensus. Any that cannot, or that must wait or be rejected, take the ordinary path.
-public sealed partial class PartitionReplica
+sealed partial class PartitionReplica
 {
     WriteRounds? _writes;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Batching;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -5,10 +6,9 @@ using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// This node's replica of a partition. It executes requests through its Raft group, one attempt each. Thread-safe; requests may overlap.
@@ -19,8 +19,7 @@ namespace ActorCluster.Keyspace.Actors;
 /// <param name="options">Limits and timeouts.</param>
 /// <param name="time">The node's time provider.</param>
 /// <param name="feed">The state machine's observer. If null, changes are not reported and keys do not expire.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class PartitionReplica(
+sealed partial class PartitionReplica(
     PartitionView partition, IReplicaGroup group, PartitionStateMachine machine, KeyspaceOptions options, TimeProvider time, KeyFeed? feed = null)
 {
     readonly SessionWatch _watch = new(options.SessionIdle);

@@ -1,11 +1,11 @@
 using ActorCluster.Keyspace.Space;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using ActorCluster.Raft.Storage;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Opens replicas for <see cref="PartitionHost"/> sequentially, outside its actor: reading a large state takes seconds, during which replicas that

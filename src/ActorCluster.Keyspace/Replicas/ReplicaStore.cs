@@ -2,17 +2,15 @@ using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Opens the replica on this node's disk, or creates one with the given voters if there is none. A replica that joins an existing group is not among
 /// those voters, because it must decide nothing before it has the group's log.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate IReplicaGroup OpenReplica(GroupId group, IReadOnlyList<NodeUid> firstVoters, IStateMachine machine);
+delegate IReplicaGroup OpenReplica(GroupId group, IReadOnlyList<NodeUid> firstVoters, IStateMachine machine);
 
 /// <summary>Provides access to this node's replicas.</summary>
 /// <param name="Open">Opens a replica.</param>
@@ -20,8 +18,7 @@ public delegate IReplicaGroup OpenReplica(GroupId group, IReadOnlyList<NodeUid> 
 /// Returns whether the node's log held a replica of a group at startup, as opposed to only the remains of a deleted one.
 /// </param>
 /// <param name="ForgetAsync">Deletes a replica that its group has excluded (<see cref="RaftHost.ForgetAsync"/>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaStore(OpenReplica Open, Func<GroupId, bool> IsOnDisk, Func<GroupId, Task> ForgetAsync)
+sealed record ReplicaStore(OpenReplica Open, Func<GroupId, bool> IsOnDisk, Func<GroupId, Task> ForgetAsync)
 {
     /// <summary>Gets a function that returns whether the node's log has any record of a group's replica, even a deleted one.</summary>
     public Func<GroupId, bool> IsKnown { get; init; } = static _ => true;

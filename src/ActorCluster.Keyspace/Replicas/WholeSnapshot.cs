@@ -10,8 +10,7 @@ namespace ActorCluster.Keyspace.Storage;
 /// Streams a partition's snapshot in the form sent between nodes, inlining the rows that are stored in files as it is read. The source is read twice,
 /// first to compute the length, and no copy is stored. It supports one reader and can seek only to the start.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WholeSnapshot : Stream
+sealed class WholeSnapshot : Stream
 {
     readonly Stream _content;
     readonly Dictionary<string, Rows> _rows = new(StringComparer.Ordinal);

@@ -1,4 +1,4 @@
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Blocks a partition's writes while a cluster-wide backup checkpoint is taken. In-flight writes continue and new ones wait. The gate reopens

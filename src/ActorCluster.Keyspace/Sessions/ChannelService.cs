@@ -1,16 +1,16 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// The receiving end of channels between partitions. Gives a sending partition's leader the session to deliver under, and closes the sequence numbers
 /// of messages that the sender abandons. Serves nodes only. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChannelService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
+sealed class ChannelService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
 {
     readonly RequestDispatcher _dispatcher = new(state, deadlines);
 

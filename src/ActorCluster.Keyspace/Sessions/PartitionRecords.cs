@@ -1,7 +1,8 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Has the partitions that this node leads record the requests of handlers (guarantee G12). This class is thread-safe.</summary>
 sealed class PartitionRecords(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)

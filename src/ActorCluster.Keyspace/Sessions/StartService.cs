@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -6,7 +7,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Records the start of a handler that must run at most once. The record is an idempotency key, which is never evicted, and the run is its request.

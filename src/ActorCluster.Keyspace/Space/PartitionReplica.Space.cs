@@ -1,8 +1,8 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
-public sealed partial class PartitionReplica
+sealed partial class PartitionReplica
 {
     /// <summary>Gets the memory that the keys use, in bytes.</summary>
     internal long KeysBytes => machine.Store.Bytes;

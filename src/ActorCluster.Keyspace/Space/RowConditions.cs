@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Keyspace.Space;
 

@@ -2,7 +2,7 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Protocol.Space;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Keyspace.Space;
 

@@ -1,8 +1,9 @@
 using System.Globalization;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Splitting;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Warning conditions about partitions that automatic splits do not keep small, or soon will not.</summary>
 /// <param name="sizes">Returns the ID and the size, in memory or on disk, of each partition that this node leads.</param>

@@ -1,16 +1,16 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// Requests splits, one at a time, of partitions that this node leads and that are too large or too busy. The split point makes both halves about
 /// equal.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOptions options, DeadlineTokens deadlines, TimeProvider time)
+sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOptions options, DeadlineTokens deadlines, TimeProvider time)
     : IDisposable
 {
     static readonly TimeSpan Every = TimeSpan.FromSeconds(1);

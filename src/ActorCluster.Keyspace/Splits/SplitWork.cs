@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
@@ -5,7 +6,7 @@ using ActorCluster.Raft;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Performs a node's part in splits. Used only on the thread of <see cref="PartitionHost"/>.</summary>
 sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptions options, DeadlineTokens deadlines, TimeProvider time)

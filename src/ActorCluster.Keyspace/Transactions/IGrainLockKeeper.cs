@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Tables;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Recovers the grains of abandoned transactions, on behalf of the node's transaction keeper.</summary>
 interface IGrainLockKeeper

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>Identifies a table item by its table and its serialized key attributes.</summary>
 readonly record struct ItemName(ulong Table, ByteString Key);

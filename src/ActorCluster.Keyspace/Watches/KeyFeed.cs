@@ -2,14 +2,13 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Keyspace.Actors;
+namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// The change feed of a replica's keys for waiting requests, and the clock that keys expire by. A slow reader catches up from the history and blocks
 /// no other reader. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyFeed : IKeyObserver
+sealed class KeyFeed : IKeyObserver
 {
     /// <summary>The maximum number of requests that can wait at one replica.</summary>
     public const int MaxWaiting = KeyspaceLimits.WaitingRequests;

@@ -9,8 +9,7 @@ namespace ActorCluster.Links.Access;
 /// <summary>The result of authenticating a request.</summary>
 /// <param name="Caller">The authenticated caller.</param>
 /// <param name="Failure">The reason why the caller was rejected, or null if it was admitted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Admission(Caller? Caller, Failure? Failure)
+readonly record struct Admission(Caller? Caller, Failure? Failure)
 {
     /// <summary>Returns the failure if the caller was rejected or lacks a right; otherwise, null.</summary>
     public Failure? Refusal(in AccessRight right) => Failure ?? Caller!.Refusal(right);
@@ -24,8 +23,7 @@ public readonly record struct Admission(Caller? Caller, Failure? Failure)
 /// <param name="isMember">Returns whether a certificate belongs to a node. A caller that has one is an operator.</param>
 /// <param name="time">The clock for token expiry.</param>
 /// <param name="issuer">An external issuer whose tokens are also accepted, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AccessGuard(
+sealed class AccessGuard(
     IReadOnlyCollection<string> secrets, Func<X509Certificate2, bool> isMember, TimeProvider time, ITokenIssuer? issuer = null) : IDisposable
 {
     static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);

@@ -4,8 +4,7 @@ using ActorCluster.Protocol.Access;
 namespace ActorCluster.Links.Access;
 
 /// <summary>Formats tokens and the audit log as JSON, for both the HTTP API and <c>actorctl --json</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AccessJson
+static class AccessJson
 {
     public static void Write(Utf8JsonWriter json, Token token)
     {

@@ -3,8 +3,7 @@ using ActorCluster.Protocol.Access;
 namespace ActorCluster.Links.Access;
 
 /// <summary>Specifies the kind of resource that a right applies to.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AccessScope
+enum AccessScope
 {
     /// <summary>The cluster itself. A token's limits do not apply.</summary>
     Cluster,
@@ -21,8 +20,7 @@ public enum AccessScope
 /// <param name="Role">The minimum role.</param>
 /// <param name="Scope">The kind of resource.</param>
 /// <param name="Name">The key or key prefix, the table name, or the grain kind.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AccessRight(AccessRole Role, AccessScope Scope, string Name = "")
+readonly record struct AccessRight(AccessRole Role, AccessScope Scope, string Name = "")
 {
     /// <summary>The right to view members, leaders and metrics, which every token has.</summary>
     public static readonly AccessRight Look = new(AccessRole.Reader, AccessScope.Cluster);

@@ -8,8 +8,7 @@ namespace ActorCluster.Links.Access;
 /// <param name="role">The caller's role.</param>
 /// <param name="limits">The resources that the caller is limited to, or null if it is unrestricted.</param>
 /// <param name="ended">Canceled when the caller's credential is no longer valid.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Caller(string name, AccessRole role, AccessLimits? limits = null, CancellationToken ended = default)
+sealed class Caller(string name, AccessRole role, AccessLimits? limits = null, CancellationToken ended = default)
 {
     /// <summary>A hosted grain can send to any other, so the limits of an application apply only to what it hosts.</summary>
     readonly AccessLimits? _limits = role == AccessRole.Application || !(limits?.CalculateSize() > 0) ? null : limits;

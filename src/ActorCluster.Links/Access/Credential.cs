@@ -10,8 +10,7 @@ namespace ActorCluster.Links.Access;
 /// A caller's credential: the SHA-256 hash of its token. The cluster never stores the token itself. A token has 256 random bits and cannot be
 /// brute-forced, so a slow hash would add no protection.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Credential(ulong A, ulong B, ulong C, ulong D)
+readonly record struct Credential(ulong A, ulong B, ulong C, ulong D)
 {
     /// <summary>The maximum length of a cluster token.</summary>
     public const int MaxLength = 256;

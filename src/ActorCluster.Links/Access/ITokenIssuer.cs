@@ -1,8 +1,7 @@
 namespace ActorCluster.Links.Access;
 
 /// <summary>Validates the tokens of an external issuer. Implementations must be thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITokenIssuer
+interface ITokenIssuer
 {
     /// <summary>Fetches what <see cref="Enter"/> needs to validate a token, if that requires a remote call. Never throws.</summary>
     ValueTask PrepareAsync(Credential credential);

@@ -6,8 +6,7 @@ using MessageHeader = Proto.MessageHeader;
 namespace ActorCluster.Links.Access;
 
 /// <summary>Carries the principal of a client that sends a request directly to an actor. Only the receiving node can write this header.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PrincipalHeader
+static class PrincipalHeader
 {
     const string Name = ClientPass.Prefix + "principal";
 

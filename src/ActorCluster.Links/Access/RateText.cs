@@ -4,8 +4,7 @@ using ActorCluster.Protocol.Access;
 namespace ActorCluster.Links.Access;
 
 /// <summary>Parses and formats rate limits such as 100/s, 5000/m and 10/h.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RateText
+static class RateText
 {
     public const string Shape = "a number of requests and their time, such as 100/s, 5000/m or 10/h";
 

@@ -19,8 +19,7 @@ namespace ActorCluster.Links.Http;
 /// The base class for a node's HTTP API server. It runs its own Kestrel without a middleware pipeline, so requests go straight to their handler: the
 /// routes are few and fixed, and every request would pay for any overhead here.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class HttpFrontDoor : IHttpApplication<DefaultHttpContext>, IAsyncDisposable
+abstract class HttpFrontDoor : IHttpApplication<DefaultHttpContext>, IAsyncDisposable
 {
     const int MaxRequestLineBytes = 32 * 1024;
 

@@ -3,8 +3,7 @@ using System.Text.Json;
 namespace ActorCluster.Links.Http;
 
 /// <summary>Estimates the memory that a JSON text needs once it is parsed into items, without allocating any of it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class JsonCost
+static class JsonCost
 {
     /// <summary>A text up to this length is not counted: it cannot expand to much more than the server's buffers for its connection.</summary>
     const int SmallBytes = 2 * 1024;

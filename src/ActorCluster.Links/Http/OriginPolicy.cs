@@ -12,8 +12,7 @@ namespace ActorCluster.Links.Http;
 /// Protects listeners that require no token from web pages. A browser lets any page send a POST to any address that the browser reaches (cross-site
 /// request forgery), and a page whose own host name resolves to the server can also read the responses (DNS rebinding). This class is thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OriginPolicy
+sealed class OriginPolicy
 {
     /// <summary>Describes the valid entries of the setting, for error messages.</summary>
     public const string EntryFormat = "origins such as https://ops.example:8443, host names such as node.example, or *, separated by commas";

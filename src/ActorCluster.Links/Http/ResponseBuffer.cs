@@ -9,8 +9,7 @@ namespace ActorCluster.Links.Http;
 /// so that <see cref="Refusal"/> can distinguish a busy node from a response that can never fit.
 /// </summary>
 /// <param name="share">The share that pays for the body.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ResponseBuffer(MemoryShare share) : IBufferWriter<byte>, IDisposable
+sealed class ResponseBuffer(MemoryShare share) : IBufferWriter<byte>, IDisposable
 {
     const int SegmentBytes = 32 * 1024;
 

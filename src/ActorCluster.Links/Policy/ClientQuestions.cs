@@ -8,8 +8,7 @@ namespace ActorCluster.Links.Access;
 /// <summary>Authorizes and serves client requests when tokens are required.</summary>
 /// <param name="guard">Authenticates the clients.</param>
 /// <param name="audit">Receives audit entries for operator actions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
+sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
 {
     /// <summary>
     /// Gets or sets the function that verifies a repair request, which states a table's definition or a transaction's outcome. Clients need such

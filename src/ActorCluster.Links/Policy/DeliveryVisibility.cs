@@ -4,8 +4,7 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Links.Access;
 
 /// <summary>Limits what a caller sees of the cluster's delayed deliveries and of notifications.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DeliveryVisibility
+static class DeliveryVisibility
 {
     /// <summary>Returns a summary without the delayed deliveries to other kinds, if the caller is limited to kinds.</summary>
     public static DeliverySummary Filter(this Caller caller, DeliverySummary summary)

@@ -10,8 +10,7 @@ using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 namespace ActorCluster.Links.Access;
 
 /// <summary>Maps client requests to the rights that they require. Deterministic.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuestionRights
+static class QuestionRights
 {
     /// <summary>Returns the right that a request requires. Any request not listed here requires an operator.</summary>
     public static AccessRight Of(LinkMessage question) => question.ContentCase switch

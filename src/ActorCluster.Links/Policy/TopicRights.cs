@@ -11,8 +11,7 @@ namespace ActorCluster.Links.Access;
 /// Authorizes the contents of a call to a topic. A topic sends its events with a node's rights, so a caller with limits must choose neither a
 /// receiver outside of them nor a method to run. Only an operator may inspect or change the subscriptions of a keyed topic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TopicRights
+static class TopicRights
 {
     const string Kind = "topic";
 

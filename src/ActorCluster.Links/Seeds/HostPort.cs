@@ -5,8 +5,7 @@ using System.Net;
 namespace ActorCluster;
 
 /// <summary>An address to listen on or connect to: a host name or IP address, and a TCP port (<c>host:port</c>, <c>[v6]:port</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HostPort(string Host, int Port)
+readonly record struct HostPort(string Host, int Port)
 {
     const int LongestHostName = 253; // RFC 1035, section 2.3.4, without the root's dot
 

@@ -9,8 +9,7 @@ namespace ActorCluster;
 /// The seed addresses through which a node or client finds the cluster. While no seed responds, files and DNS names are read again with backoff. A
 /// source that is unreadable or empty keeps its previous addresses. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SeedList
+sealed partial class SeedList
 {
     /// <summary>The maximum number of addresses. Only the first ones are kept.</summary>
     public const int MaxAddresses = 256;

@@ -7,8 +7,7 @@ namespace ActorCluster;
 /// A source of seed nodes: an address (<c>host:port</c>), all addresses of a DNS name (<c>dns:name:port</c>), a file of addresses
 /// (<c>file:/path</c>), or an environment variable that lists any of these (<c>env:NAME</c>).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SeedSource
+abstract record SeedSource
 {
     private protected const string DnsPrefix = "dns:";
     private protected const string FilePrefix = "file:";
@@ -69,29 +68,25 @@ public abstract record SeedSource
 }
 
 /// <summary>A node's address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SeedAddress(HostPort Address) : SeedSource
+sealed record SeedAddress(HostPort Address) : SeedSource
 {
     public override string ToString() => Address.ToString();
 }
 
 /// <summary>Every A and AAAA record of a name, with this port.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DnsSeeds(string Name, int Port) : SeedSource
+sealed record DnsSeeds(string Name, int Port) : SeedSource
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{DnsPrefix}{Name}:{Port}");
 }
 
 /// <summary>A file with addresses, separated by white space or commas; from # to the end of a line is a comment.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FileSeeds(string Path) : SeedSource
+sealed record FileSeeds(string Path) : SeedSource
 {
     public override string ToString() => FilePrefix + Path;
 }
 
 /// <summary>An environment variable with any of the other sources, separated by white space or commas.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VariableSeeds(string Name) : SeedSource
+sealed record VariableSeeds(string Name) : SeedSource
 {
     public override string ToString() => VariablePrefix + Name;
 }

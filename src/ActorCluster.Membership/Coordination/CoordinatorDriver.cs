@@ -1,12 +1,12 @@
+using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Runs this node's part of the coordinator group. It starts the local replica when the node is or becomes a voter. While the node is the leader, it

@@ -1,10 +1,9 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>Starts this node's replica of the coordinator group, either from the node's log or as a new replica with the given voters.</summary>
 /// <param name="machine">The replica's state machine.</param>
@@ -14,12 +13,10 @@ namespace ActorCluster.Membership.Actors;
 /// </param>
 /// <param name="mustExist">Whether the replica has run before, in which case a missing log means that the log was lost.</param>
 /// <returns>The replica, or null if there is no log and no new replica is to be created.</returns>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate IReplicaGroup? StartCoordinatorGroup(IStateMachine machine, IReadOnlyList<NodeUid> voters, bool mustExist);
+delegate IReplicaGroup? StartCoordinatorGroup(IStateMachine machine, IReadOnlyList<NodeUid> voters, bool mustExist);
 
 /// <summary>Runs the coordinator group on a <see cref="RaftHost"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CoordinatorGroup
+static class CoordinatorGroup
 {
     /// <summary>Returns a delegate that starts the coordinator replica on the given host.</summary>
     /// <param name="host">The host of the node's Raft groups.</param>

@@ -1,19 +1,18 @@
 using ActorCluster.Links;
+using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Provides access to the coordinator's leader for the state machine parts that other projects contribute. Any node can send a request to the leader,
 /// and the leader commits the command. This class is thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CoordinatorLeader(MembershipService membership, NodeLinks links, TimeProvider time)
+sealed class CoordinatorLeader(MembershipService membership, NodeLinks links, TimeProvider time)
 {
     /// <summary>The timeout for one attempt.</summary>
     public static readonly TimeSpan Attempt = TimeSpan.FromSeconds(5);

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Records recent join requests that were rejected before anything was proposed, so that an operator can find out why a node is missing. The

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using Proto;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// The <c>probe</c> actor. It responds to probes, relays indirect probes, and drives the <see cref="FailureDetector"/>. It is a separate actor so

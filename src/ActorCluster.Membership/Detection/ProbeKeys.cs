@@ -2,15 +2,14 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Google.Protobuf;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// The keys that authenticate datagrams between two members. Each process has its own key pair and advertises the public key in its node information.
 /// Any two processes derive a shared key that no third party can compute (ECDH), so no secret is transmitted or stored. The scheme is only as secure
 /// as the channel that carries the public keys: under TLS, a man in the middle cannot replace them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ProbeKeys : IDisposable
+sealed class ProbeKeys : IDisposable
 {
     const int CoordinateBytes = 32;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Maps member addresses (host:port) to IP endpoints. The owner resolves host names periodically, because their IP addresses may change.

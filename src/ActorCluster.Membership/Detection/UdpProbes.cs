@@ -4,14 +4,13 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using Google.Protobuf;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>An immutable set of UDP peers, with this node's own cluster id and incarnation.</summary>
 /// <param name="ClusterId">The cluster id. If it is empty, no datagrams are exchanged.</param>
 /// <param name="Incarnation">This node's incarnation.</param>
 /// <param name="Members">The peers by uid. Datagrams from other senders are ignored, and probes go only to these peers.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UdpPeers(string ClusterId, ulong Incarnation, IReadOnlyDictionary<ulong, UdpPeer> Members)
+sealed record UdpPeers(string ClusterId, ulong Incarnation, IReadOnlyDictionary<ulong, UdpPeer> Members)
 {
     public static readonly UdpPeers None = new("", 0, new Dictionary<ulong, UdpPeer>());
 }
@@ -19,16 +18,14 @@ public sealed record UdpPeers(string ClusterId, ulong Incarnation, IReadOnlyDict
 /// <summary>A member that can be probed over UDP.</summary>
 /// <param name="At">The member's endpoint.</param>
 /// <param name="Key">The public key that the member advertises (see <see cref="ProbeKeys"/>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct UdpPeer(IPEndPoint At, ByteString Key);
+readonly record struct UdpPeer(IPEndPoint At, ByteString Key);
 
 /// <summary>
 /// Sends and receives probes over UDP. A dedicated thread uses blocking calls to acknowledge probes and relay indirect probes, so that neither a busy
 /// thread pool nor bulk traffic on the links makes the node appear dead. Every ack reports how long ago the actors and the log last made progress, so
 /// that a stalled node does not appear healthy.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UdpProbes : IDisposable
+sealed class UdpProbes : IDisposable
 {
     /// <summary>
     /// The maximum number of responses that the actor has not processed yet. Further responses are dropped, as if lost by the network.
@@ -92,11 +89,6 @@ public sealed class UdpProbes : IDisposable
             throw;
         }
     }
-
-    /// <summary>Opens the socket. Probes no longer report a stalled log, so <paramref name="logStalledMs"/> is ignored.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static UdpProbes Open(NodeUid self, IPEndPoint at, Func<long> nowMs, Func<uint> logStalledMs, Action<IMessage> deliver) =>
-        Open(self, at, nowMs, deliver);
 
     public IPEndPoint LocalEndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 

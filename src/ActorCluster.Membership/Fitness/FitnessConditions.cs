@@ -1,9 +1,10 @@
 using ActorCluster.Links;
+using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>The warnings about a node's own fitness. They last as long as the cause, and not while the node recovers.</summary>
 static class FitnessConditions

@@ -2,7 +2,7 @@ using ActorCluster.Links;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>Pings a node's peers on the lane that calls use, and drives its <see cref="Fitness"/>. This class is thread-safe.</summary>
 /// <param name="links">The node's links.</param>

@@ -14,7 +14,6 @@ namespace ActorCluster.Membership.Actors;
 /// of its newest incarnation. A member always includes its own actor system. A member reads its own member table; a client queries the members one at
 /// a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ActorClusterProvider : IClusterProvider
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);

@@ -2,7 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using Proto;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>Handles operator requests: manual removal of a member, and the history of decisions about a node.</summary>
 sealed partial class MembershipActor

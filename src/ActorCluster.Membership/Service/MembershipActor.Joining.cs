@@ -1,3 +1,4 @@
+using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
@@ -5,7 +6,7 @@ using Google.Protobuf;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>Handles joining and leaving a cluster.</summary>
 sealed partial class MembershipActor

@@ -2,7 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using GossipMessage = ActorCluster.Protocol.Membership.Gossip;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>Finds members that have come back with an empty directory, and stops a second cluster that one of them has formed.</summary>
 sealed partial class MembershipActor

@@ -2,7 +2,7 @@ using ActorCluster.Raft.Storage;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Persists the last committed view on the node's disk, so that a node that starts alone can show the members and knows their last addresses. The

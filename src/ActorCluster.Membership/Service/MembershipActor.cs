@@ -1,3 +1,4 @@
+using ActorCluster.Membership.Actors;
 using ActorCluster.Membership.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
@@ -5,7 +6,7 @@ using ActorCluster.Raft;
 using Proto;
 using GossipMessage = ActorCluster.Protocol.Membership.Gossip;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// The <c>membership</c> actor. It turns messages and time into steps of the member table, gossip, cluster formation and the coordinator's policy,

@@ -1,6 +1,7 @@
-using ActorCluster.Raft.Actors;
+using ActorCluster.Membership.Actors;
+using ActorCluster.Raft;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>The warnings about a node's contact with the other members.</summary>
 static class MembershipConditions

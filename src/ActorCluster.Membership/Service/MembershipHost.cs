@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using ActorCluster.Links;
+using ActorCluster.Membership.Actors;
 using ActorCluster.Membership.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
@@ -10,7 +11,7 @@ using ActorCluster.Raft.Storage;
 using Microsoft.Extensions.Logging;
 using Proto;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Owns the components that make a process a member: the data directory with the identity and log, the port on which members call each other,
@@ -22,8 +23,7 @@ namespace ActorCluster.Membership.Actors;
 /// <param name="directory">The data directory, exclusive to this node.</param>
 /// <param name="time">The source of all timers and clocks.</param>
 /// <param name="loggers">The logger factory for the components.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class MembershipHost(string name, IFileSystem files, string directory, TimeProvider time, ILoggerFactory loggers)
+sealed partial class MembershipHost(string name, IFileSystem files, string directory, TimeProvider time, ILoggerFactory loggers)
 {
     readonly ILogger _logger = loggers.CreateLogger<MembershipHost>();
     readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);

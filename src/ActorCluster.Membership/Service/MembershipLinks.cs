@@ -9,7 +9,7 @@ using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 using Failure = ActorCluster.Protocol.Failure;
 using GossipMessage = ActorCluster.Protocol.Membership.Gossip;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>A probe, or a response to one, that arrived over a link.</summary>
 /// <param name="From">The sender's address.</param>

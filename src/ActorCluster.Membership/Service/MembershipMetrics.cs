@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// The node's membership metrics and traces. The meter and the activity source are both named <c>ActorCluster.Membership</c> and are tagged with the

@@ -37,7 +37,7 @@ public sealed partial class MembershipService
     /// </summary>
     /// <param name="node">A current or former name, address or uid of the node.</param>
     /// <param name="ct">Cancels the wait.</param>
-    public async Task<HistoryReply> HistoryAsync(string node, CancellationToken ct)
+    internal async Task<HistoryReply> HistoryAsync(string node, CancellationToken ct)
     {
         using var patience = new CancellationTokenSource(HistoryTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, ct);

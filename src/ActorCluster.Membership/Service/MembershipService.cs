@@ -7,7 +7,6 @@ using ActorCluster.Membership.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Proto;
@@ -20,8 +19,7 @@ namespace ActorCluster.Membership.Actors;
 /// Raised when the cluster removed this node while it was running and the node requests to rejoin with a newer incarnation. Everything that the node
 /// hosted is invalid.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RejoiningAfterRemoval(string Reason, ulong RemovedIncarnation, ulong Incarnation) : MembershipEvent;
+sealed record RejoiningAfterRemoval(string Reason, ulong RemovedIncarnation, ulong Incarnation) : MembershipEvent;
 
 /// <summary>
 /// The membership service of one node. It starts the membership actors, holds the latest snapshot for readers, and publishes every
@@ -30,10 +28,10 @@ public sealed record RejoiningAfterRemoval(string Reason, ulong RemovedIncarnati
 public sealed partial class MembershipService : IAsyncDisposable
 {
     /// <summary>The name of the membership actor, which also serves <c>GetTopology</c> requests from clients.</summary>
-    public const string ActorName = MembershipActor.Name;
+    internal const string ActorName = MembershipActor.Name;
 
     /// <summary>The name of the actor through which nodes probe each other.</summary>
-    public const string ProbeName = ProbeActor.Name;
+    internal const string ProbeName = ProbeActor.Name;
 
     static readonly TimeSpan LeavePause = TimeSpan.FromMilliseconds(100);
 
@@ -74,7 +72,7 @@ public sealed partial class MembershipService : IAsyncDisposable
     /// <param name="loggers">The logger factory for state changes.</param>
     /// <param name="directory">The directory in which to record node addresses. If null, the service creates its own.</param>
     /// <param name="forgetGroup">Drops the coordinator replica after its removal from the group. If null, the replica is kept.</param>
-    public MembershipService(
+    internal MembershipService(
         ActorSystem system,
         NodeLinks links,
         NodeIdentityStore store,
@@ -133,7 +131,7 @@ public sealed partial class MembershipService : IAsyncDisposable
     internal string? UdpProblem { get; private set; }
 
     /// <summary>Where the cluster is looked for.</summary>
-    public SeedList Seeds { get; }
+    internal SeedList Seeds { get; }
 
     /// <summary>Gets the unique id of this node, which is stored in its data directory.</summary>
     public NodeUid Uid => _store.Uid;
@@ -166,13 +164,13 @@ public sealed partial class MembershipService : IAsyncDisposable
     }
 
     /// <summary>Gets the directory of node addresses.</summary>
-    public NodeDirectory Directory { get; }
+    internal NodeDirectory Directory { get; }
 
     /// <summary>Gets this node's replica of the coordinator group, or null if the node is not a voter or the cluster has not formed yet.</summary>
-    public IReplicaGroup? Coordinator
+    internal IReplicaGroup? Coordinator
     {
         get => _coordinator;
-        internal set => _coordinator = value;
+        set => _coordinator = value;
     }
 
     /// <summary>Gets a task that completes with the cluster id once the node belongs to a cluster.</summary>
@@ -198,7 +196,7 @@ public sealed partial class MembershipService : IAsyncDisposable
     /// <summary>Starts discovering or forming a cluster and returns immediately. Subsequent calls have no effect.</summary>
     /// <param name="kinds">The cluster kinds that the node hosts.</param>
     /// <exception cref="ArgumentException">The node's self-description exceeds the size limit.</exception>
-    public void Start(IEnumerable<string> kinds)
+    internal void Start(IEnumerable<string> kinds)
     {
         lock (_gate)
         {
@@ -261,7 +259,7 @@ public sealed partial class MembershipService : IAsyncDisposable
     internal void MembershipRuns(long nowMs) => Volatile.Write(ref _membershipAtMs, nowMs);
 
     /// <summary>Gets the UDP probe socket, or null if it could not be opened. It is set before the actors start.</summary>
-    public UdpProbes? Udp { get; private set; }
+    internal UdpProbes? Udp { get; private set; }
 
     UdpProbes? OpenUdp(MonotonicClock clock)
     {
@@ -309,7 +307,7 @@ public sealed partial class MembershipService : IAsyncDisposable
     /// <returns>The result of <see cref="Left"/>.</returns>
     /// <exception cref="MembershipException">The coordinator rejected the leave.</exception>
     /// <exception cref="IOException">The leave cannot be recorded in the data directory, so it was not requested.</exception>
-    public async Task<string> LeaveForStopAsync(CancellationToken ct)
+    internal async Task<string> LeaveForStopAsync(CancellationToken ct)
     {
         await StopLeave.BeginAsync(ct).ConfigureAwait(false);
         return await Left.WaitAsync(ct).ConfigureAwait(false);
@@ -366,7 +364,7 @@ public sealed partial class MembershipService : IAsyncDisposable
     /// Proposes a command for a registered part to the coordinator group. It succeeds only if the local <see cref="Coordinator"/> replica is the
     /// leader.
     /// </summary>
-    public Task<ProposalResult> ProposeAsync(string part, IMessage command, CancellationToken ct)
+    internal Task<ProposalResult> ProposeAsync(string part, IMessage command, CancellationToken ct)
     {
         if (_coordinator is not { } group) throw new InvalidOperationException("this node is not a voter of the coordinator group");
         var envelope = new CoordinatorCommand

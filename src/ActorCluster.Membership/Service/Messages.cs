@@ -2,7 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using Google.Protobuf;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>A timer tick.</summary>
 sealed record Tick

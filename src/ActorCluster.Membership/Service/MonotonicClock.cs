@@ -1,4 +1,4 @@
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>A monotonic clock in milliseconds, for the pure state machines.</summary>
 sealed class MonotonicClock(TimeProvider time)

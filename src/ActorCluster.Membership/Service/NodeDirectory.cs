@@ -1,17 +1,16 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Maps each node's uid to the node information, including the address, of its newest known incarnation. It is populated from the member table and
 /// from the sender of every gossip message of the same cluster, so that Raft groups can find each other before any view is known. This class is
 /// thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeDirectory : INodeDirectory
+sealed class NodeDirectory : INodeDirectory
 {
     /// <summary>The maximum number of nodes kept, unless the cluster has more members than this.</summary>
     const int MaxNodes = 4096;

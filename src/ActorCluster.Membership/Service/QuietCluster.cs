@@ -1,4 +1,4 @@
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// Decides when the membership actor may tick and gossip less often, which is most of an idle node's work. Probes detect failures and changes are

@@ -1,13 +1,12 @@
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>One stage of a node's startup, with the action that undoes it.</summary>
 /// <param name="Name">The human-readable name of the component that the stage starts.</param>
 /// <param name="Start">Starts the stage. It completes when the next stage can rely on this one.</param>
 /// <param name="Stop">Stops the stage. It is called even if <paramref name="Start"/> failed partway.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Stage(string Name, Func<Task> Start, Func<Task> Stop)
+sealed record Stage(string Name, Func<Task> Start, Func<Task> Stop)
 {
     public Stage(string name, Action start, Action stop)
         : this(name, start, Of(stop))
@@ -36,8 +35,7 @@ public sealed record Stage(string Name, Func<Task> Start, Func<Task> Stop)
 /// <param name="node">The name of the node.</param>
 /// <param name="time">The time source for the shutdown timeout.</param>
 /// <param name="logger">The logger for failures.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class Stages(string node, TimeProvider time, ILogger logger)
+sealed partial class Stages(string node, TimeProvider time, ILogger logger)
 {
     readonly Stack<Stage> _started = new();
 

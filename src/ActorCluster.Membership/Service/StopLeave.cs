@@ -1,7 +1,8 @@
+using ActorCluster.Membership.Actors;
 using ActorCluster.Membership.Storage;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>
 /// The leave that a node begins because its process stops. It ends with that process: a node that is started again is meant to stay, so it cancels

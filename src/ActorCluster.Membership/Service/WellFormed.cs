@@ -1,7 +1,7 @@
 using System.Numerics;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Membership.Actors;
+namespace ActorCluster.Membership;
 
 /// <summary>Validates messages from the network before a state machine sees them. A malformed message gets no response and has no effect.</summary>
 static class WellFormed

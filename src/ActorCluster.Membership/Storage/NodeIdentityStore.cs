@@ -10,8 +10,7 @@ namespace ActorCluster.Membership.Storage;
 /// id; and the promises made during cluster formation. Every write is durable before the method returns, so a crash cannot revoke anything that was
 /// sent to another node. The store holds the directory's lock. This class is thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeIdentityStore : IDisposable
+sealed class NodeIdentityStore : IDisposable
 {
     /// <summary>The maximum length of a cluster id, in UTF-8 bytes.</summary>
     public const int MaxClusterIdBytes = 256;

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using Proto;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Lets the groups that a node leads start their checks one at a time, in the order in which they became due. Each replica holds a captured state

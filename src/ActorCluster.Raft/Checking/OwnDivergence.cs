@@ -1,6 +1,6 @@
 using ActorCluster.Raft.Checking;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>Holds the divergence that the last consistency check found, if any. Only <see cref="ReplicaCheck"/> modifies it.</summary>
 sealed class OwnDivergence(RaftNode core)

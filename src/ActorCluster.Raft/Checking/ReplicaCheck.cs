@@ -4,7 +4,7 @@ using ActorCluster.Raft.Checking;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Runs the background consistency check (docs/internals/consensus.md). A check entry makes every replica hash its state at that index,

@@ -1,11 +1,10 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Checking;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// Published on the actor system's event stream when a check finds that the replicas of a group have different states. Both the leader that ran the
 /// comparison and the replica that differs from the majority publish it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaDiverged(GroupId Group, Divergence Finding);
+sealed record ReplicaDiverged(GroupId Group, Divergence Finding);

@@ -7,5 +7,4 @@ namespace ActorCluster.Raft;
 /// is only a hint; a restart may use it, but correctness never depends on it. Invariants: the term never decreases, and the vote is set at most once
 /// per term.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HardState(ulong Term, NodeUid Vote, ulong Commit);
+readonly record struct HardState(ulong Term, NodeUid Vote, ulong Commit);

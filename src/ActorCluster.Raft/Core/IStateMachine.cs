@@ -6,8 +6,7 @@ namespace ActorCluster.Raft;
 /// The state machine that a Raft group replicates. It has one caller at a time. The applied index is an atomic part of the state: a snapshot is "the
 /// state after entry n", never a state and an index stored separately.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStateMachine
+interface IStateMachine
 {
     /// <summary>Gets the index of the last applied entry, or 0 before the first one.</summary>
     ulong AppliedIndex { get; }
@@ -64,15 +63,13 @@ public interface IStateMachine
 }
 
 /// <summary>The result of applying an entry that holds several commands. Each counts as an entry toward the next snapshot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBatchResult
+interface IBatchResult
 {
     /// <summary>Gets the number of commands.</summary>
     int Commands { get; }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StateMachineExtensions
+static class StateMachineExtensions
 {
     /// <summary>Replaces the whole state with the contents of a snapshot.</summary>
     /// <exception cref="System.IO.InvalidDataException">The stream is not a snapshot of this state machine.</exception>
@@ -80,8 +77,7 @@ public static class StateMachineExtensions
 }
 
 /// <summary>A captured state. <see cref="WriteTo"/> may run on another thread while the state machine continues to apply entries.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStateSnapshot
+interface IStateSnapshot
 {
     /// <summary>Gets the applied index of the captured state.</summary>
     ulong AppliedIndex { get; }
@@ -92,8 +88,7 @@ public interface IStateSnapshot
 /// <summary>
 /// A captured state that can keep part of its data in files, so that the cost of a snapshot is proportional to the data written since the last one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStateInFiles : IStateSnapshot
+interface IStateInFiles : IStateSnapshot
 {
     /// <summary>Writes the file-based part of the state to new folders in a directory, and the rest to the stream.</summary>
     void Save(Stream output, string directory);
@@ -108,5 +103,4 @@ public interface IStateInFiles : IStateSnapshot
 /// <summary>The folders that hold the files of a snapshot.</summary>
 /// <param name="Directory">The directory that contains the folders.</param>
 /// <param name="Names">The names of the folders.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotFolders(string Directory, IReadOnlyList<string> Names);
+sealed record SnapshotFolders(string Directory, IReadOnlyList<string> Names);

@@ -7,8 +7,7 @@ namespace ActorCluster.Raft;
 /// Asserts the invariants that the cluster's guarantees depend on. They are checked in Release builds too: a violation stops the group or the node
 /// with an error before it acknowledges anything.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Invariant
+static class Invariant
 {
     public static void Check(
         [DoesNotReturnIf(false)] bool condition,
@@ -36,9 +35,8 @@ public static class Invariant
 public sealed class InvariantViolationException(string message) : Exception(message);
 
 /// <summary>An interpolated string handler that formats its message only if the checked condition is false.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [InterpolatedStringHandler]
-public ref struct InvariantMessage
+ref struct InvariantMessage
 {
     DefaultInterpolatedStringHandler _inner;
 

@@ -4,8 +4,7 @@ namespace ActorCluster.Raft;
 /// The term and index of a log's last entry. Values are ordered by term and then by index (Raft paper, section 5.4.1). Comparing the fields
 /// independently would not give a total order, and a group might fail to elect any leader.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogEnd(ulong Term, ulong Index) : IComparable<LogEnd>
+readonly record struct LogEnd(ulong Term, ulong Index) : IComparable<LogEnd>
 {
     public int CompareTo(LogEnd other) => Term != other.Term ? Term.CompareTo(other.Term) : Index.CompareTo(other.Index);
 

@@ -1,8 +1,7 @@
 namespace ActorCluster.Raft;
 
 /// <summary>The result of a request to change the members of a group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MembershipChange
+enum MembershipChange
 {
     /// <summary>This replica is not the leader. Nothing was changed.</summary>
     NotLeader,

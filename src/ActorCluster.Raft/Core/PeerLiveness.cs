@@ -3,8 +3,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Raft;
 
 /// <summary>Describes what a message reveals about its sender's incarnation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PeerNews
+enum PeerNews
 {
     /// <summary>The node is alive, and no restart was detected.</summary>
     None,
@@ -24,8 +23,7 @@ public enum PeerNews
 /// <param name="patienceTicks">
 /// The number of silent ticks after which a node is lost. This is an election timeout, as for a group that is awake.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerLiveness(int patienceTicks)
+sealed class PeerLiveness(int patienceTicks)
 {
     readonly SortedDictionary<NodeUid, Peer> _peers = [];
     readonly List<NodeUid> _lost = [];

@@ -1,8 +1,7 @@
 namespace ActorCluster.Raft;
 
 /// <summary>The result of a vote tally.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum VoteResult
+enum VoteResult
 {
     Pending,
     Won,
@@ -13,8 +12,7 @@ public enum VoteResult
 /// Provides majority calculations. Invariant: any two majorities of the same voters share a voter (Raft paper, section 5.2). Other implementations
 /// have shipped off-by-one counts and calculations over an unsorted vector (tests/FAULTS.md, rows B1 and B2).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuorumMath
+static class QuorumMath
 {
     /// <summary>Returns the size of a majority of <paramref name="voters"/>.</summary>
     public static int Majority(int voters) => voters / 2 + 1;

@@ -4,8 +4,7 @@ using ActorCluster.Raft.Support;
 namespace ActorCluster.Raft;
 
 /// <summary>The immutable settings of a replica's Raft core. Durations are in ticks; the host provides the clock for lease reads.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftConfig(GroupId Group, NodeUid Self)
+sealed record RaftConfig(GroupId Group, NodeUid Self)
 {
     /// <summary>The number of ticks between a leader's heartbeats.</summary>
     public int HeartbeatTicks { get; init; } = 2;

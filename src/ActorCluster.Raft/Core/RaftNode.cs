@@ -16,8 +16,7 @@ namespace ActorCluster.Raft;
 /// This class only orders the steps. Its components (in Core/) hold the state, and each component modifies only its own. The constructor passes each
 /// component the others that it reads or notifies, so it shows the dependency graph. No two components depend on each other.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftNode
+sealed class RaftNode
 {
     readonly TickClock _clock;
     readonly RaftLog _log;

@@ -11,8 +11,7 @@ namespace ActorCluster.Raft;
 /// The core owns this object and its lists, which are valid until the next call to <see cref="RaftNode.TakeReady"/>. The messages, the entries and
 /// the write are immutable and may be retained.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Ready
+sealed class Ready
 {
     internal List<RaftMessage> MessageList = [];
     internal List<FinishedRead> ReadList = [];
@@ -49,23 +48,19 @@ public sealed class Ready
 }
 
 /// <summary>A replica's role, term and known leader.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Leadership(RaftRole Role, ulong Term, NodeUid Leader);
+readonly record struct Leadership(RaftRole Role, ulong Term, NodeUid Leader);
 
 /// <summary>
 /// The result of a ReadIndex request. A confirmed read is linearizable once the log is applied up to <paramref name="Index"/>. A rejected read can be
 /// retried on another replica.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FinishedRead(ulong ReadId, ulong Index, bool Rejected);
+readonly record struct FinishedRead(ulong ReadId, ulong Index, bool Rejected);
 
 /// <summary>A request to send the snapshot <paramref name="Meta"/>, or a newer one, to a follower that needs compacted entries.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotToSend(NodeUid To, SnapshotMeta Meta);
+readonly record struct SnapshotToSend(NodeUid To, SnapshotMeta Meta);
 
 /// <summary>The reason why a core rejected a proposal. A rejected proposal is never in a log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ProposalRefusal
+enum ProposalRefusal
 {
     None,
     NotLeader,
@@ -81,8 +76,7 @@ public enum ProposalRefusal
 /// The log position of an accepted proposal, or the reason for its rejection. At most one entry is ever committed at an index, and that entry is the
 /// proposal only if the term also matches.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProposalReceipt(ulong Index, ulong Term, ProposalRefusal Refusal, NodeUid Leader)
+readonly record struct ProposalReceipt(ulong Index, ulong Term, ProposalRefusal Refusal, NodeUid Leader)
 {
     public bool Accepted => Refusal == ProposalRefusal.None;
 }

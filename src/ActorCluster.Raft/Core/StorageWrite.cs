@@ -7,8 +7,7 @@ namespace ActorCluster.Raft;
 /// A write that a core has requested, together with the messages that may be sent only after it is durable (as in etcd's asynchronous storage
 /// writes). The host passes it back unchanged to <see cref="RaftNode.Durable"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StorageWrite
+sealed class StorageWrite
 {
     internal StorageWrite(ulong sequence, LogWrite log, HardState hardState, ulong lastIndex, ulong lastTerm)
     {

@@ -24,7 +24,7 @@ sealed class TickPace(int electionTicks)
     /// <summary>A stride falls by one after this many election timeouts, which is slow because the load returns with the ticks.</summary>
     const int TimeoutsPerDecrease = 10;
 
-    /// <summary>What a node announces if its groups use every tick regardless of their peers, as those of release 0.6.0 and earlier do.</summary>
+    /// <summary>What a node announces if its groups use every tick regardless of their peers.</summary>
     const int Fixed = 0;
 
     readonly SortedDictionary<NodeUid, int> _announced = [];

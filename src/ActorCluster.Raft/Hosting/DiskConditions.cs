@@ -1,10 +1,9 @@
 using System.Globalization;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>Creates the disk health conditions that <see cref="NodeWarnings"/> monitors.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DiskConditions
+static class DiskConditions
 {
     const long MiB = 1024 * 1024;
 

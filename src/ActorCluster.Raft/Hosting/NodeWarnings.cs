@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>A health condition of a node that can persist for some time and needs an operator's attention.</summary>
 /// <param name="Name">The name of the condition in metrics.</param>
@@ -9,15 +9,13 @@ namespace ActorCluster.Raft.Actors;
 /// Returns a human-readable description of the current problem, or null if there is none. It is polled often, so it must be fast. Its argument
 /// indicates whether the warning is already active, so that a warning can clear at a lower threshold than the one that raised it and does not flap.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeCondition(string Name, Func<bool, string?> Look);
+sealed record NodeCondition(string Name, Func<bool, string?> Look);
 
 /// <summary>
 /// Polls a node's health conditions, logs when a warning is raised or cleared, and keeps the list of active warnings. Metrics go to the meter
 /// <c>ActorCluster.Node</c>. This class is thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class NodeWarnings : IDisposable
+sealed partial class NodeWarnings : IDisposable
 {
     public const string MeterName = "ActorCluster.Node";
 

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Raft;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// Collects the messages that this node's groups send to one peer in the next batch. Batches are sent in the order in which they were started.

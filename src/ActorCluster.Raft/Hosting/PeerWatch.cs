@@ -2,7 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft.Core;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// Wakes sleeping groups whose peers are lost, and sends keep-alives to the peers. Nodes that share a group receive batches from each other several

@@ -1,4 +1,4 @@
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>Measures how long work waits for a thread of the pool. A single group that is blocked does not affect the result.</summary>
 sealed class QueueDelay(TimeProvider time) : IThreadPoolWorkItem

@@ -1,11 +1,11 @@
-using ActorCluster.Raft.Actors.Replicas;
 using ActorCluster.Raft.Checking;
+using ActorCluster.Raft.Replicas;
 using ActorCluster.Raft.Snapshots;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 // The node's part in the consistency checks of its groups.
-public sealed partial class RaftHost
+sealed partial class RaftHost
 {
     readonly SnapshotThrottle _checkRate;
     Task _checking = Task.CompletedTask;

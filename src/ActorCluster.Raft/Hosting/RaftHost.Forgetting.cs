@@ -1,10 +1,10 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Storage;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 // Cleanup of replicas that were removed from their groups.
-public sealed partial class RaftHost
+sealed partial class RaftHost
 {
     /// <summary>The remaining state of deleted replicas. A replica of the same group that starts later continues from this state.</summary>
     readonly Dictionary<GroupId, RecoveredGroup> _forgotten = [];

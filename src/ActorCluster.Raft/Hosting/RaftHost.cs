@@ -4,7 +4,8 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
-using ActorCluster.Raft.Actors.Replicas;
+using ActorCluster.Raft.Actors;
+using ActorCluster.Raft.Replicas;
 using ActorCluster.Raft.Snapshots;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Raft.Support;
@@ -12,18 +13,16 @@ using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Mailbox;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>Published on the event stream when consensus on this node has failed. Nothing further is acknowledged, and the node must stop.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftHostFailed(Exception Error, string Where);
+sealed record RaftHostFailed(Exception Error, string Where);
 
 /// <summary>
 /// Hosts all Raft groups of a node: starts their actors, drives them with one clock, and shuts them down in order. The caller keeps ownership of the
 /// log writer and the snapshot store.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class RaftHost : IAsyncDisposable
+sealed partial class RaftHost : IAsyncDisposable
 {
     /// <summary>How long shutdown waits for background disk work. A hung disk must not block shutdown.</summary>
     static readonly TimeSpan BlockingTimeout = TimeSpan.FromSeconds(5);

@@ -7,7 +7,7 @@ using Proto;
 using Body = ActorCluster.Protocol.Raft.RaftMessage.BodyOneofCase;
 using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// Transports Raft messages between nodes. Heartbeats and read confirmations of all groups that two nodes share are combined in one

@@ -3,7 +3,7 @@ using ActorCluster.Raft.Checking;
 using ActorCluster.Raft.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 static partial class RaftLogging
 {

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>The consensus counters (meter ActorCluster.Raft), shared by all nodes in the process.</summary>
 static class RaftMetrics

@@ -1,13 +1,12 @@
 using ActorCluster.Raft.Storage;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// A file system decorator that tracks how much of the log a starting node has read. Reading the log can take minutes, during which the node can do
 /// nothing else.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReadingLog : FileSystemDecorator
+sealed class ReadingLog : FileSystemDecorator
 {
     readonly string _directory;
     readonly long _total;

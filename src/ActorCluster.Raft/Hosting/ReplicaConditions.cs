@@ -1,8 +1,7 @@
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>The warnings about a node's replicas.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReplicaConditions
+static class ReplicaConditions
 {
     /// <summary>Returns the conditions for replicas that lost durable data, and for snapshots that cannot be written or sent.</summary>
     /// <param name="raft">The node's groups.</param>

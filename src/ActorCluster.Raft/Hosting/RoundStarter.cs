@@ -1,4 +1,4 @@
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// Starts the rounds of a node's groups together, after the work that is already runnable. That work is likely to add requests, and rounds that

@@ -3,7 +3,7 @@ using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft.Snapshots;
 using Proto;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>Routes incoming snapshots to the node's group actors.</summary>
 sealed class SnapshotGroups(RaftHost host, IRootContext root) : ISnapshotTarget

@@ -1,11 +1,10 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Storage;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>A node log decorator that measures the duration of syncs.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TimedLog(INodeLog log, TimeProvider time) : INodeLog
+sealed class TimedLog(INodeLog log, TimeProvider time) : INodeLog
 {
     /// <summary>The inverse weight of one sync in the moving average, which therefore reflects about the last sixteen syncs.</summary>
     const int Share = 16;

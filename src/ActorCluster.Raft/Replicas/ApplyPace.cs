@@ -1,4 +1,4 @@
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Limits the number of entries that the actor applies in one turn. A replica that replays its log has thousands of entries to apply, as do all other

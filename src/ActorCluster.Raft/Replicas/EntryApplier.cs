@@ -1,7 +1,8 @@
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Actors;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Applies committed entries to the state machine in order. Buffers entries while a snapshot is being restored, because no entry may be applied

@@ -1,4 +1,4 @@
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Lets the preferred leader of a group that has just started request votes before the others' timeouts expire. With slowed ticks, the group would

@@ -3,7 +3,7 @@ using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft.Snapshots;
 using ActorCluster.Raft.Storage;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 // The messages that a group actor receives in addition to RaftMessage. All of them originate in this process.
 
@@ -118,7 +118,7 @@ sealed record WorkFailed(Exception Error);
 /// <summary>Requests a leadership transfer.</summary>
 /// <param name="To">A voter, which must have caught up, or None for the most up-to-date one.</param>
 /// <param name="Done">Completes when the transfer finishes or cannot succeed.</param>
-sealed record HandOver(NodeUid To, TaskCompletionSource Done);
+sealed record HandoverRequest(NodeUid To, TaskCompletionSource Done);
 
 /// <summary>Reports that the node's leader priority has changed.</summary>
 sealed record ChangePriority(int Priority, bool Yields);

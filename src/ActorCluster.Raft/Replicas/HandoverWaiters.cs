@@ -1,4 +1,6 @@
-namespace ActorCluster.Raft.Actors.Replicas;
+using ActorCluster.Raft.Actors;
+
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>Tracks the pending leadership transfer requests and their timeout.</summary>
 sealed class HandoverWaiters(RaftOptions options, RaftNode core, Proposals proposals)
@@ -12,7 +14,7 @@ sealed class HandoverWaiters(RaftOptions options, RaftNode core, Proposals propo
     /// Starts a leadership transfer. The request completes when this replica is no longer the leader and all local proposals have an outcome, or when
     /// it times out.
     /// </summary>
-    public void Begin(HandOver request)
+    public void Begin(HandoverRequest request)
     {
         if (!TryBegin(request))
         {
@@ -41,6 +43,6 @@ sealed class HandoverWaiters(RaftOptions options, RaftNode core, Proposals propo
         _waiting.Clear();
     }
 
-    bool TryBegin(HandOver request) =>
+    bool TryBegin(HandoverRequest request) =>
         request.To.IsNone ? core.Role != RaftRole.Leader || core.TransferLeadership(request.To) : core.TransferIfCaughtUp(request.To);
 }

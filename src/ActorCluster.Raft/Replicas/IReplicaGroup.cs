@@ -3,10 +3,10 @@ using ActorCluster.Raft.Checking;
 using ActorCluster.Raft.Storage;
 using Google.Protobuf;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>Exposes the local replica of a Raft group to the rest of the node. All members are thread-safe.</summary>
-public interface IReplicaGroup
+interface IReplicaGroup
 {
     /// <summary>Gets the id of the Raft group.</summary>
     GroupId Id { get; }
@@ -23,7 +23,7 @@ public interface IReplicaGroup
     /// Commits and applies a command, if this replica is the leader. The task completes when this replica has applied the command (Committed), when
     /// the command is certain never to be applied (NotExecuted), or when the outcome cannot be determined (Unknown).
     /// </summary>
-    Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct) => ProposeAsync(command, ct);
+    Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct);
 
     /// <summary>
     /// Works like <see cref="ReplicateAsync"/>, but appends the command only while this replica leads in the given term, and otherwise ends as
@@ -32,9 +32,6 @@ public interface IReplicaGroup
     Task<ProposalResult> ReplicateInTermAsync(ByteString command, ulong term, CancellationToken ct) => Status.Term == term
         ? ReplicateAsync(command, ct)
         : Task.FromResult(new ProposalResult(ProposalOutcome.NotExecuted, 0, 0, null, ErrorCode.NotLeader, NodeUid.None, $"term {term} has ended"));
-
-    /// <summary>The older name of <see cref="ReplicateAsync"/>. Replicas implement this one, so that those of existing programs still do.</summary>
-    Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct);
 
     /// <summary>
     /// Performs a linearizable read. Runs <paramref name="read"/> on the state machine after a confirmation that started after this call,
@@ -92,7 +89,7 @@ public interface IReplicaGroup
 }
 
 /// <summary>The outcome of a proposal (guarantee G6).</summary>
-public enum ProposalOutcome
+enum ProposalOutcome
 {
     /// <summary>The proposal was committed, and this replica has applied it.</summary>
     Committed,
@@ -112,7 +109,7 @@ public enum ProposalOutcome
 /// <param name="Error">The error code, if the outcome is not Committed.</param>
 /// <param name="Leader">The leader known to this replica, if this replica was not the leader.</param>
 /// <param name="Message">A human-readable error message.</param>
-public readonly record struct ProposalResult(
+readonly record struct ProposalResult(
     ProposalOutcome Outcome,
     ulong Index,
     ulong Term,
@@ -122,14 +119,14 @@ public readonly record struct ProposalResult(
     string Message);
 
 /// <summary>The result of a read: either a value or an error. A read is always safe to retry.</summary>
-public readonly record struct ReadResult<T>(bool Ok, T? Value, ulong Index, ErrorCode Error, NodeUid Leader, string Message);
+readonly record struct ReadResult<T>(bool Ok, T? Value, ulong Index, ErrorCode Error, NodeUid Leader, string Message);
 
 /// <summary>
 /// The status of a replica at one point in time. See <see cref="RaftNode.IsNeeded"/> and <see cref="RaftNode.IsLeftOut"/> for the properties of the
 /// same names. <c>IsForced</c> is true for a group that an operator recovered by force from its last remaining replica, until the group has other
 /// voters.
 /// </summary>
-public sealed record GroupStatus(
+sealed record GroupStatus(
     GroupId Id,
     RaftRole Role,
     ulong Term,
@@ -170,12 +167,10 @@ public sealed record GroupStatus(
 }
 
 /// <summary>Published on the actor system's event stream when a replica goes to sleep because its group is idle, and when it wakes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupSleepChanged(GroupId Group, bool IsAsleep);
+sealed record GroupSleepChanged(GroupId Group, bool IsAsleep);
 
 /// <summary>
 /// Published on the actor system's event stream whenever a replica's role, term or leader changes, and when a new leader has applied the no-op entry
 /// of its term (<see cref="LeaderReady"/>). A leader may host activations only after that point.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupLeadershipChanged(GroupId Group, RaftRole Role, ulong Term, NodeUid Leader, bool LeaderReady);
+sealed record GroupLeadershipChanged(GroupId Group, RaftRole Role, ulong Term, NodeUid Leader, bool LeaderReady);

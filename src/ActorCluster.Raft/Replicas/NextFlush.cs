@@ -1,6 +1,6 @@
 using Proto.Mailbox;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Schedules when the actor processes the core's output: after the messages currently in the mailbox, or earlier if they carry a large payload.

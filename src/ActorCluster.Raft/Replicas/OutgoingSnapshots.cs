@@ -1,6 +1,6 @@
 using ActorCluster.Raft.Snapshots;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Tracks a leader's outgoing snapshot transfers, one per follower. <see cref="SnapshotOutbox"/> sends the data, independently of

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>A request to a group whose result a caller is waiting for.</summary>
 abstract class Pending

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using Google.Protobuf;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// A proposal whose outcome a caller is waiting for. A committed entry is this proposal only if both its index and its term match, because another

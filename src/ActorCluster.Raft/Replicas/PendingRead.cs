@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Support;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>A linearizable read whose result a caller is waiting for.</summary>
 abstract class PendingRead : Pending

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>Tracks the proposals that are in the log and have no outcome yet (guarantee G6).</summary>
 sealed class Proposals(RaftHost host, RaftNode core, ReplicaGroup handle, ReplicaContext surroundings, Refusals refusals)

@@ -1,12 +1,12 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
-using ActorCluster.Raft.Actors.Replicas;
+using ActorCluster.Raft.Replicas;
 using ActorCluster.Raft.Snapshots;
 using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Mailbox;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// The actor of one replica, named raft/{group}. It steps the Raft core with the messages in its mailbox and processes the core's output. The receive
@@ -177,7 +177,7 @@ sealed class RaftGroupActor : IActor
             case DescribeLog describe: describe.Answer.TrySetResult(_core.DescribeLog()); break;
 
             // Leadership and membership.
-            case HandOver request: _handingOver.Begin(request); break;
+            case HandoverRequest request: _handingOver.Begin(request); break;
             case StandFirst: _core.StandFirst(); break;
             case ChangePriority change: _core.ChangePriority(change.Priority, change.Yields); break;
             case ChangeMembers change: Change(change); break;

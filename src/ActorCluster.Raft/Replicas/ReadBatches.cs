@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>Tracks pending linearizable reads. Those that no support has confirmed share one ReadIndex round per flush.</summary>
 /// <param name="core">Confirms the reads.</param>

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>Rejects requests that this replica does not execute. This class has no state of its own.</summary>
 sealed class Refusals(RaftNode core, ReplicaGroup handle)

@@ -2,7 +2,7 @@ using ActorCluster.Raft.Snapshots;
 using ActorCluster.Raft.Storage;
 using Proto;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// The execution context of a group actor: its mailbox, background work and tick count. All background work completes by sending a message to the

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Core;
 using ActorCluster.Raft.Support;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>
 /// The handle through which callers reach a group actor. Requests go through a separate queue, and a single mailbox message wakes the actor for all
@@ -77,7 +78,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
         set => _status = value;
     }
 
-    public Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct) => ProposeAsync(new PendingProposal(command), ct);
+    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct) => ProposeAsync(new PendingProposal(command), ct);
 
     public Task<ProposalResult> ReplicateInTermAsync(ByteString command, ulong term, CancellationToken ct) =>
         ProposeAsync(new PendingProposal(command) { RequiredTerm = term }, ct);
@@ -203,7 +204,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
     /// <summary>Wakes the replica if it is asleep.</summary>
     public void WakeUp()
     {
-        if (_asleep) root.Send(Pid!, Actors.WakeUp.Instance);
+        if (_asleep) root.Send(Pid!, Raft.WakeUp.Instance);
     }
 
     /// <summary>Returns true once per election timeout for which this sleeping leader has been busy at every tick. Call it on each tick.</summary>
@@ -241,18 +242,18 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
 
     public void NoteLeftOut(ulong index) => root.Send(Pid!, new NoteLeftOut(index));
 
-    public void StandFirst() => root.Send(Pid!, Actors.StandFirst.Instance);
+    public void StandFirst() => root.Send(Pid!, Raft.StandFirst.Instance);
 
     public void HandLeadershipTo(NodeUid voter) => _ = TransferLeadershipAsync(voter);
 
     public Task TransferLeadershipAsync(NodeUid voter) => voter.IsNone ? Task.CompletedTask : HandOverAsync(voter);
 
-    /// <summary>Sends a <see cref="HandOver"/>. The task never completes if the actor stops before it receives that.</summary>
+    /// <summary>Sends a <see cref="HandoverRequest"/>. The task never completes if the actor stops before it receives that.</summary>
     public Task HandOverAsync(NodeUid to)
     {
         if (IsClosed) return Task.CompletedTask;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        root.Send(Pid!, new HandOver(to, done));
+        root.Send(Pid!, new HandoverRequest(to, done));
         return done.Task;
     }
 

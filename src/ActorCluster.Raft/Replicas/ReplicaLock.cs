@@ -1,6 +1,6 @@
 using ActorCluster.Raft.Support;
 
-namespace ActorCluster.Raft.Actors;
+namespace ActorCluster.Raft;
 
 /// <summary>Lends a replica to a reader between two messages of its actor, so that a confirmed read needs no thread switch.</summary>
 /// <remarks>Invariant: the core and the state machine are used only by the holder of the lock. A reader never waits for it.</remarks>

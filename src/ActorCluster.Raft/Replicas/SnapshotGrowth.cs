@@ -1,7 +1,8 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>Tracks the size of the latest snapshot and of the entries applied since, to determine when the next snapshot is due.</summary>
 sealed class SnapshotGrowth(RaftOptions options, SnapshotMeta? newest, GroupId group, NodeUid self, ISizedState? state = null)

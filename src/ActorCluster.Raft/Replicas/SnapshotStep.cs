@@ -1,4 +1,4 @@
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>The operation that a replica is performing on its part of the snapshot store. Only one operation runs at a time.</summary>
 enum SnapshotStep

@@ -3,7 +3,7 @@ using ActorCluster.Raft.Snapshots;
 using ActorCluster.Raft.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>
 /// Manages the replica's part of the snapshot store as a state machine (see <see cref="SnapshotStep"/>). It handles local snapshots, snapshots

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol.Raft;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Raft.Actors.Replicas;
+namespace ActorCluster.Raft.Replicas;
 
 /// <summary>Publishes the replica's status to the rest of the node, and remembers the last published values.</summary>
 sealed class StatusReport(

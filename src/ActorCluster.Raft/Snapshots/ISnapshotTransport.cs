@@ -4,8 +4,7 @@ namespace ActorCluster.Raft.Snapshots;
 /// Transfers snapshots between nodes, separately from all other messages. A snapshot can saturate its connection for minutes and would delay any
 /// heartbeat queued behind it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotTransport
+interface ISnapshotTransport
 {
     /// <summary>Opens a stream to the node at a cluster address (host:port).</summary>
     /// <exception cref="IOException">The node is unreachable or does not accept snapshots.</exception>
@@ -19,8 +18,7 @@ public interface ISnapshotTransport
 }
 
 /// <summary>A bidirectional byte stream. A connection failure is reported as an <see cref="IOException"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class SnapshotStream : IAsyncDisposable
+abstract class SnapshotStream : IAsyncDisposable
 {
     /// <summary>Gets the stream for reading from the peer.</summary>
     public abstract Stream Input { get; }

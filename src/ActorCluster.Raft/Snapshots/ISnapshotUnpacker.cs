@@ -4,8 +4,7 @@ namespace ActorCluster.Raft.Snapshots;
 /// Moves the bulk of a snapshot into files of its state machine while it arrives, so that it is written only once. Disposing it deletes those files,
 /// except for the links that a saved snapshot has to them. It has one caller at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotUnpacker : IDisposable
+interface ISnapshotUnpacker : IDisposable
 {
     /// <summary>Takes the next bytes of the snapshot, and writes what does not go into files to <paramref name="rest"/>.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a snapshot of this state machine.</exception>

@@ -22,8 +22,7 @@ enum SnapshotFrame : byte
 }
 
 /// <summary>The exception that is thrown when a frame has an invalid checksum, length or kind. It ends the transfer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotFrameException(string message) : IOException(message);
+sealed class SnapshotFrameException(string message) : IOException(message);
 
 /// <summary>
 /// Encodes snapshot frames. The layout is little-endian: kind (1 byte), payload length (4), CRC-32C of the kind, length and payload (4), payload.

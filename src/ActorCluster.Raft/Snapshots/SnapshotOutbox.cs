@@ -1,6 +1,5 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
 using Microsoft.Extensions.Logging;
 

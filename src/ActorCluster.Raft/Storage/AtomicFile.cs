@@ -6,8 +6,7 @@ namespace ActorCluster.Raft.Storage;
 /// A small file that is replaced atomically. After a crash it holds either the old or the new content, never a mixture or nothing. A write creates a
 /// temporary file, syncs it, renames it, and syncs the directory.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AtomicFile(IFileSystem files, string path)
+sealed class AtomicFile(IFileSystem files, string path)
 {
     /// <summary>The maximum content size in bytes.</summary>
     public const int MaxContentBytes = 16 * 1024 * 1024;

@@ -4,8 +4,7 @@ using System.Numerics;
 namespace ActorCluster.Raft.Storage;
 
 /// <summary>Computes CRC-32C (Castagnoli, RFC 3720 appendix B.4), using the processor's instruction if it has one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Crc32C
+static class Crc32C
 {
     public static uint Of(ReadOnlySpan<byte> bytes) => ~Continue(uint.MaxValue, bytes);
 

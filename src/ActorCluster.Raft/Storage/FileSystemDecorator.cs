@@ -1,8 +1,7 @@
 namespace ActorCluster.Raft.Storage;
 
 /// <summary>A base class that forwards every call to another file system, except for opening files, which the derived class implements.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class FileSystemDecorator(IFileSystem files) : IFileSystem
+abstract class FileSystemDecorator(IFileSystem files) : IFileSystem
 {
     /// <summary>Gets the underlying file system.</summary>
     protected IFileSystem Files => files;
@@ -42,8 +41,7 @@ public abstract class FileSystemDecorator(IFileSystem files) : IFileSystem
 }
 
 /// <summary>A base class that forwards every call to another file, unless the derived class overrides it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class StorageFileDecorator(IStorageFile file) : IStorageFile
+abstract class StorageFileDecorator(IStorageFile file) : IStorageFile
 {
     /// <summary>Gets the length of the underlying file in bytes.</summary>
     public long Length => file.Length;

@@ -3,8 +3,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Raft.Storage;
 
 /// <summary>The group actors' interface to the node's log. An actor submits a write and is notified when it is durable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILogWriter
+interface ILogWriter
 {
     /// <summary>
     /// Queues a write. The writes of one group become durable in the order of submission. <paramref name="onDurable"/> runs on the writer's thread

@@ -7,8 +7,7 @@ namespace ActorCluster.Raft.Storage;
 /// <see cref="Append"/> or <see cref="Sync"/> is fatal. The node stops and nothing is retried, because a failed fsync may have dropped the pages that
 /// it failed to write.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INodeLog : IDisposable
+interface INodeLog : IDisposable
 {
     /// <summary>Gets the groups that were recovered when the log was opened.</summary>
     IReadOnlyList<RecoveredGroup> Recovered { get; }

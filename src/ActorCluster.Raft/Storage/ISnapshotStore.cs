@@ -9,8 +9,7 @@ namespace ActorCluster.Raft.Storage;
 /// means that it was written to a temporary file, synced and renamed, and the directory was synced. Only the latest snapshot of a group is kept, and
 /// the previous one is deleted only after the new one is durable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotStore
+interface ISnapshotStore
 {
     /// <summary>Writes a snapshot and makes it durable. Returns the metadata with the size filled in.</summary>
     SnapshotMeta Save(GroupId group, SnapshotMeta meta, Action<Stream> write);

@@ -9,8 +9,7 @@ namespace ActorCluster.Raft.Storage;
 /// <param name="Group">The affected group, or null if it is unknown, in which case any group in the segment may have lost data.</param>
 /// <param name="Index">The index of the damaged entry, or null if the record is not an entry or its index is unknown.</param>
 /// <param name="Reason">A description of the damage.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogDamage(string File, long Offset, GroupId? Group, ulong? Index, string Reason)
+sealed record LogDamage(string File, long Offset, GroupId? Group, ulong? Index, string Reason)
 {
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,

@@ -25,8 +25,7 @@ namespace ActorCluster.Raft.Storage;
 /// empty and suspect.
 /// </param>
 /// <param name="Delete">Whether the group no longer exists on this node, so that all of its data can be released.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogWrite(
+sealed record LogWrite(
     GroupId Group,
     HardState? HardState,
     IReadOnlyList<Entry> Entries,

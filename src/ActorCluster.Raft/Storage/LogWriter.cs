@@ -5,8 +5,7 @@ namespace ActorCluster.Raft.Storage;
 /// <param name="CongestedBytes">The queue size above which the writer reports that it is congested.</param>
 /// <param name="MaxQueuedBytes">The capacity of the queue. The writer reports that it is full above half of this size.</param>
 /// <param name="MaxBatchBytes">The maximum size of a batch passed to the log. A single larger write is passed alone.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogWriterOptions(
+sealed record LogWriterOptions(
     long CongestedBytes = RaftLimits.CongestedBytes,
     long MaxQueuedBytes = RaftLimits.QueuedBytes,
     long MaxBatchBytes = RaftLimits.BatchBytes)
@@ -35,8 +34,7 @@ public sealed record LogWriterOptions(
 /// and only then reports them as durable. The next batch accumulates during the sync. Under load, the writer also yields to runnable actors to
 /// collect a batch as large as the recent ones. The first failure is fatal: nothing is retried, and nothing further is reported as durable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
+sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
 {
     /// <summary>The maximum number of times that a batch yields to other work.</summary>
     const int MaxYields = 4;

@@ -13,8 +13,7 @@ namespace ActorCluster.Raft.Storage;
 /// Each segment starts with a table of all groups, so an older segment is needed only for its live entries. Segments are deleted oldest first, once
 /// no group has live entries in them and the records that establish this are durable.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeLog : INodeLog
+sealed class NodeLog : INodeLog
 {
     internal const string VotesDirectory = "votes";
 

@@ -7,8 +7,7 @@ namespace ActorCluster.Raft.Storage;
 /// Opens a node's log and snapshot store together and reconciles them. After a crash between saving a snapshot and recording it in the log, the
 /// snapshot is newer, and the log is advanced to it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeStorage : IDisposable
+sealed class NodeStorage : IDisposable
 {
     internal const string LogDirectory = "log";
     internal const string SnapshotDirectory = "snapshots";
@@ -41,7 +40,7 @@ public sealed class NodeStorage : IDisposable
     /// </param>
     /// <param name="verify">
     /// Whether to read all snapshots completely. A node passes false and reads each snapshot only once, when it restores the state (see
-    /// <see cref="Actors.RaftHost.Start(RecoveredGroup, Func{IStateMachine})"/>).
+    /// <see cref="RaftHost.Start(RecoveredGroup, Func{IStateMachine})"/>).
     /// </param>
     /// <exception cref="StorageException">
     /// The log is missing, has an unsupported format version, or is too damaged to continue. The message gives the details.

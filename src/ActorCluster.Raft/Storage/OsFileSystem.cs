@@ -7,8 +7,7 @@ namespace ActorCluster.Raft.Storage;
 /// The operating system's file system. It uses unbuffered handles with positional writes, because <see cref="FileStream"/> buffers and has been known
 /// to skip its first flush to disk (dotnet/runtime#99445), and memory maps hide write errors.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OsFileSystem : IFileSystem
+sealed class OsFileSystem : IFileSystem
 {
     static readonly FileInUse InUse = new(Thread.Sleep);
 

@@ -13,8 +13,7 @@ namespace ActorCluster.Raft.Storage;
 /// <param name="Snapshot">The snapshot that the log starts after, or null if the log starts at index 1.</param>
 /// <param name="Entries">The entries after the snapshot, in ascending index order.</param>
 /// <param name="Suspicion">The reason why this replica cannot be trusted yet, or null if it has everything that it acknowledged.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveredGroup(
+sealed record RecoveredGroup(
     GroupId Group,
     HardState HardState,
     GroupConfig InitialConfig,

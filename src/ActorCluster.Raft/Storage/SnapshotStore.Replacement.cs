@@ -7,7 +7,7 @@ namespace ActorCluster.Raft.Storage;
 // Replaces a snapshot with one of the same state in other files, so that a group without new entries can release space and memory. Both have the
 // same name, and a file and a directory cannot be renamed together. The new file is therefore first renamed to *.ready, which decides the
 // replacement. The remaining steps can be repeated, and the next start completes them after a crash.
-public sealed partial class SnapshotStore
+sealed partial class SnapshotStore
 {
     const string ReadyExtension = ".ready";
     const string ReplacedExtension = ".old";

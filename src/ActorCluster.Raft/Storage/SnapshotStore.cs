@@ -8,8 +8,7 @@ namespace ActorCluster.Raft.Storage;
 /// Stores snapshots as files in one directory (format: <see cref="SnapshotFormat"/>). Different groups can use it concurrently, but each group must
 /// run only one save at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SnapshotStore : ISnapshotStore
+sealed partial class SnapshotStore : ISnapshotStore
 {
     internal const string DoubtedExtension = ".doubted";
 

@@ -24,40 +24,40 @@ public sealed class FileLockedException(string path, Exception? inner = null)
 /// The exception that is thrown when a durable part of the log is unreadable. The log is left unchanged, because truncating it would lose
 /// acknowledged writes. To recover, replace this node's disk or restore it from a copy.
 /// </summary>
-/// <param name="segment">The name of the segment file.</param>
-/// <param name="offset">The byte offset of the batch or record in the segment.</param>
-/// <param name="group">The affected group, or null if it is unknown.</param>
-/// <param name="reason">A description of the damage.</param>
-public sealed class LogDamagedException(string segment, long offset, GroupId? group, string reason)
-    : StorageException(
-        $"The log is damaged: segment {segment}, offset {offset}, group {(group is { } g ? g.ToString() : "unknown")}: {reason}. " +
-        "The damaged data was already durable, so the log was not truncated; nothing was changed.")
+public sealed class LogDamagedException : StorageException
 {
+    internal LogDamagedException(string segment, long offset, GroupId? group, string reason)
+        : base(
+            $"The log is damaged: segment {segment}, offset {offset}, group {(group is { } g ? g.ToString() : "unknown")}: {reason}. " +
+            "The damaged data was already durable, so the log was not truncated; nothing was changed.") =>
+        (Segment, Offset, Group, Reason) = (segment, offset, group, reason);
+
     /// <summary>Gets the name of the damaged file.</summary>
-    public string Segment { get; } = segment;
+    public string Segment { get; }
 
-    /// <summary>Gets the byte offset of the damage in the file.</summary>
-    public long Offset { get; } = offset;
-
-    /// <summary>Gets the affected group, or null if it is unknown.</summary>
-    public GroupId? Group { get; } = group;
+    /// <summary>Gets the byte offset of the damaged batch or record in the file.</summary>
+    public long Offset { get; }
 
     /// <summary>Gets a description of the damage.</summary>
-    public string Reason { get; } = reason;
+    public string Reason { get; }
+
+    /// <summary>Gets the affected group, or null if it is unknown.</summary>
+    internal GroupId? Group { get; }
 }
 
 /// <summary>The exception that is thrown when a required snapshot is missing or unreadable.</summary>
-public sealed class SnapshotDamagedException(string path, GroupId group, string reason)
-    : StorageException($"Snapshot '{path}' of group {group} is damaged: {reason}.")
+public sealed class SnapshotDamagedException : StorageException
 {
-    /// <summary>Gets the path of the damaged snapshot.</summary>
-    public string Path { get; } = path;
+    internal SnapshotDamagedException(string path, GroupId group, string reason)
+        : base($"Snapshot '{path}' of group {group} is damaged: {reason}.") => (Path, Group, Reason) = (path, group, reason);
 
-    /// <summary>Gets the group that the snapshot belongs to.</summary>
-    public GroupId Group { get; } = group;
+    /// <summary>Gets the path of the damaged snapshot.</summary>
+    public string Path { get; }
 
     /// <summary>Gets a description of the damage.</summary>
-    public string Reason { get; } = reason;
+    public string Reason { get; }
+
+    internal GroupId Group { get; }
 }
 
 /// <summary>

@@ -1,8 +1,7 @@
 namespace ActorCluster.Raft.Storage;
 
 /// <summary>Provides reads that continue after short reads.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StorageFileReads
+static class StorageFileReads
 {
     /// <summary>
     /// Reads until the buffer is full or the file ends. A short result means that the file is too short, which the caller should report as

@@ -13,7 +13,7 @@ namespace ActorCluster.Raft.Storage;
 /// Whether the replica was removed from its group instead of being damaged. The node keeps only its term and vote. Its earlier acknowledgments still
 /// matter if the group adds it again.
 /// </param>
-public sealed record Suspicion(string Reason, bool TermIsLost = false, bool IsForgotten = false)
+sealed record Suspicion(string Reason, bool TermIsLost = false, bool IsForgotten = false)
 {
     /// <summary>The maximum length of a stored reason, in characters.</summary>
     public const int MaxReasonChars = 500;

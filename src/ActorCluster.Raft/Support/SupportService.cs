@@ -1,6 +1,5 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
-using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Raft.Support;
 

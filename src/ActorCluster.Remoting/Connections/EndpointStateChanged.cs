@@ -1,8 +1,7 @@
 namespace Proto.Remote;
 
 /// <summary>The state of a system's connection to another system's address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EndpointState
+enum EndpointState
 {
     /// <summary>The connection was lost. The next message opens a new one.</summary>
     Connecting,
@@ -24,5 +23,4 @@ public enum EndpointState
 /// <param name="ActorSystemId">The peer's system id, or null if the peer has not reported it.</param>
 /// <param name="State">The new state.</param>
 /// <param name="Reason">A human-readable reason.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public record EndpointStateChanged(string Address, string? ActorSystemId, EndpointState State, string Reason);
+record EndpointStateChanged(string Address, string? ActorSystemId, EndpointState State, string Reason);

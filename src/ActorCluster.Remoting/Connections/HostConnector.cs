@@ -7,8 +7,7 @@ namespace Proto.Remote;
 /// Opens a TCP connection to whichever address of a host accepts it first (RFC 8305). <see cref="Socket"/> alone waits for each address until the
 /// operating system times out, and on Unix it cannot try a second address once a raw socket option is set.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HostConnector
+static class HostConnector
 {
     /// <summary>The head start of each attempt over the next one (RFC 8305, section 5).</summary>
     static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);

@@ -7,8 +7,7 @@ namespace Proto.Remote;
 /// Converts hosts to the forms that Proto.Remote needs. Proto.Remote listens on all interfaces if it is given a host name, and it puts IPv6 addresses
 /// into PIDs unchanged.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RemoteHost
+static class RemoteHost
 {
     /// <summary>Returns the address to listen on. For a host name, this is its first IPv4 address or, if it has none, its first address.</summary>
     /// <param name="host">An IP address (IPv6 with or without brackets) or host name of this machine.</param>

@@ -13,8 +13,7 @@ namespace Proto.Remote;
 /// Returns the current members. On a member, the result must always include its own system, because Proto.Cluster shuts down a system that is missing
 /// from any list, even an old one.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EngineMembers(Cluster.Cluster cluster, Func<IReadOnlyCollection<Member>> newest)
+sealed class EngineMembers(Cluster.Cluster cluster, Func<IReadOnlyCollection<Member>> newest)
 {
     readonly Lock _gate = new();
 

@@ -7,8 +7,7 @@ namespace Proto;
 /// Routes Proto.Actor's log. Proto.Actor has one logger factory per process (<see cref="Log.SetLoggerFactory"/>), its types keep the first loggers
 /// that they get, and most of its log messages do not identify a system. Every host in the process therefore receives all of them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EngineLog
+static class EngineLog
 {
     static readonly Lock Gate = new();
     static readonly EngineLoggerFactory Engine = new();

@@ -5,7 +5,7 @@ namespace Proto.Remote;
 
 /// <summary>
 /// Ends the requests whose message or reply cannot be read. It responds with a <see cref="GrainErrorResponse"/>, because Proto.Cluster retries a
-/// request without pause after a <see cref="DeadLetterResponse"/>, also on a node of an earlier release.
+/// request without pause after a <see cref="DeadLetterResponse"/>.
 /// </summary>
 static class MessageRejections
 {

@@ -4,7 +4,6 @@ using ActorCluster.Links;
 using ActorCluster.Links.Access;
 using ActorCluster.Links.Http;
 using ActorCluster.Membership;
-using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Tables.Calls;

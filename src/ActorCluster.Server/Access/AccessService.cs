@@ -1,5 +1,5 @@
 using ActorCluster.Links;
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Links;

@@ -1,5 +1,5 @@
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;

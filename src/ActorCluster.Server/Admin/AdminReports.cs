@@ -5,14 +5,13 @@ using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Keyspace;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using MemberState = ActorCluster.Protocol.Membership.MemberState;
 
 namespace ActorCluster.Admin;
 
 /// <summary>Builds the admin actor's responses from a <see cref="ClusterPicture"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AdminReports
+static class AdminReports
 {
     /// <summary>The note for a member that has not been assigned any replicas yet.</summary>
     public const string NoReplicasNote = "no replicas yet";

@@ -2,7 +2,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Admin;
 
@@ -15,8 +15,7 @@ namespace ActorCluster.Admin;
 /// <param name="Groups">The replicas on this node.</param>
 /// <param name="LeaderOf">Returns a partition's leader as known to this node (None if unknown), and the term in which it leads.</param>
 /// <param name="Stopping">A human-readable notice if the node is about to stop; otherwise empty.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterPicture(
+sealed record ClusterPicture(
     string NodeName,
     bool Formed,
     IReadOnlyList<string> WaitingFor,
@@ -43,5 +42,4 @@ public sealed record ClusterPicture(
 }
 
 /// <summary>A partition's leader as known to a node. The uid is None if no leader is known.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KnownLeader(NodeUid Uid, ulong Term);
+readonly record struct KnownLeader(NodeUid Uid, ulong Term);

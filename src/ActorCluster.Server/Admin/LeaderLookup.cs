@@ -1,5 +1,4 @@
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 
 namespace ActorCluster.Admin;
 

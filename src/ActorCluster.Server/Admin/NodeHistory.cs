@@ -1,9 +1,9 @@
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using ActorCluster.Web.Dashboard.Figures;
 using Proto;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Admin;
 
 namespace ActorCluster.Admin;

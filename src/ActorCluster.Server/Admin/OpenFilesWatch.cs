@@ -1,4 +1,4 @@
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Admin;
 

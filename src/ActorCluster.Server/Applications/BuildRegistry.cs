@@ -1,5 +1,5 @@
 using ActorCluster.Grains.Features.Applications;
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Links;

@@ -1,5 +1,5 @@
 using ActorCluster.Links.Access;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster;
 

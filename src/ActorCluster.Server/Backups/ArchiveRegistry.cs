@@ -1,6 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Client.Backups;
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Membership;
 using Microsoft.Extensions.Logging;
 

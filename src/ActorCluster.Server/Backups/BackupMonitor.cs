@@ -1,8 +1,7 @@
 using System.Diagnostics.Metrics;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Backup;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster;
 

@@ -1,7 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Client.Backups;
-using ActorCluster.Keyspace.Actors;
-using ActorCluster.Membership.Actors;
+using ActorCluster.Keyspace;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,4 @@
-using ActorCluster.Membership.Actors;
+using ActorCluster.Membership;
 
 namespace ActorCluster.Features;
 

@@ -8,16 +8,14 @@ sealed class OptionalPackage
     readonly Lazy<NodeFeature?> _feature;
     readonly Func<ActorClusterOptions, IEnumerable<(string Field, string? Value)>> _settings;
 
-    OptionalPackage(string name, string assembly, Func<ActorClusterOptions, IEnumerable<(string Field, string? Value)>> settings) =>
-        (Name, _feature, _settings) = (name, new(() => Load(assembly)), settings);
+    OptionalPackage(string name, Func<ActorClusterOptions, IEnumerable<(string Field, string? Value)>> settings) =>
+        (Name, _feature, _settings) = (name, new(() => Load(name)), settings);
 
     public static OptionalPackage RocksDb { get; } = new(
         "ActorCluster.RocksDb",
-        "ActorCluster.DiskStore",
         o => [(nameof(o.TablesOn), IfDisk(o.TablesOn)), (nameof(o.KeysOn), IfDisk(o.KeysOn)), (nameof(o.GrainsOn), IfDisk(o.GrainsOn))]);
 
     public static OptionalPackage DynamoDb { get; } = new(
-        "ActorCluster.DynamoDb",
         "ActorCluster.DynamoDb",
         o => [(nameof(o.DynamoDb), o.DynamoDb), (nameof(o.DynamoDbKeys), o.DynamoDbKeys), (nameof(o.DynamoDbS3), o.DynamoDbS3)]);
 

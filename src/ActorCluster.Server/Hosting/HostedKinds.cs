@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Turns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -140,7 +141,7 @@ sealed partial class HostedKinds(IServiceProvider services, IEnumerable<GrainCla
         var first = Make();
         try
         {
-            replicated.Add(kind, Make, () => first);
+            replicated.AddInspecting(kind, Make, () => first);
         }
         finally
         {

@@ -1,7 +1,6 @@
 using ActorCluster.Admin;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Web.Legacy;
 
 namespace ActorCluster.Hosting;

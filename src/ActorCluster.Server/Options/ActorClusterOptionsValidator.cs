@@ -8,8 +8,7 @@ using Microsoft.Extensions.Options;
 namespace ActorCluster;
 
 /// <summary>Validates a node's settings and reports all problems together, so that they need not be fixed one startup at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorClusterOptions>
+sealed class ActorClusterOptionsValidator : IValidateOptions<ActorClusterOptions>
 {
     public const int MaxNameLength = 64;
     public const int MaxSeeds = 64;

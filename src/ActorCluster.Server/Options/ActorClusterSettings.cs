@@ -13,7 +13,6 @@ namespace ActorCluster;
 /// <param name="Meaning">A human-readable description.</param>
 /// <param name="Set">Parses the text into the options; returns false if it cannot be parsed.</param>
 /// <param name="Shape">A description of the expected format.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ActorClusterSetting(
     string Field,
     string Option,
@@ -31,13 +30,13 @@ public sealed record ActorClusterSetting(
 }
 
 /// <summary>The table of all settings, which the command line, environment variables, files, help and documentation share.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ActorClusterSettings
 {
     const string Whole = "a whole number";
 
     static readonly ActorClusterOptions Defaults = new();
 
+    /// <summary>Gets every setting.</summary>
     public static IReadOnlyList<ActorClusterSetting> All { get; } =
     [
         String("Name", "--name", "NAME", "", "name of this node, unique in the cluster", (o, v) => o.Name = v),
@@ -363,7 +362,7 @@ public static class ActorClusterSettings
             (o, v) => o.ExitAfterLeave = v),
     ];
 
-    public static ActorClusterSetting? Find(string field) => All.FirstOrDefault(s => s.Field == field);
+    internal static ActorClusterSetting? Find(string field) => All.FirstOrDefault(s => s.Field == field);
 
     /// <summary>
     /// Reads all settings. Parse errors and validation errors are returned together, so that one startup reports everything. A field that cannot be
@@ -371,7 +370,7 @@ public static class ActorClusterSettings
     /// </summary>
     /// <param name="read">Returns the text of a setting, or null if it is not set.</param>
     /// <param name="problems">The settings that are missing or invalid.</param>
-    public static ActorClusterOptions Read(Func<ActorClusterSetting, string?> read, out IReadOnlyList<OptionProblem> problems)
+    internal static ActorClusterOptions Read(Func<ActorClusterSetting, string?> read, out IReadOnlyList<OptionProblem> problems)
     {
         var options = new ActorClusterOptions();
         problems = Problems(options, Apply(options, read));
@@ -382,7 +381,7 @@ public static class ActorClusterSettings
     /// Returns the value of a setting in a configuration section, or null if it is not set. A list can be text ("a,b") or an array. Text takes
     /// precedence, so that an environment variable can override an array in a file.
     /// </summary>
-    public static string? TextOf(IConfiguration section, ActorClusterSetting setting)
+    internal static string? TextOf(IConfiguration section, ActorClusterSetting setting)
     {
         var value = section.GetSection(setting.Field);
         if (value.Value is { Length: > 0 } text) return text;
@@ -391,7 +390,7 @@ public static class ActorClusterSettings
     }
 
     /// <summary>Returns the entries of a section that are not settings, and the settings that are objects instead of values or lists.</summary>
-    public static IEnumerable<OptionProblem> UnknownIn(IConfiguration section)
+    internal static IEnumerable<OptionProblem> UnknownIn(IConfiguration section)
     {
         foreach (var child in section.GetChildren())
         {
@@ -431,10 +430,10 @@ public static class ActorClusterSettings
     }
 
     /// <summary>Parses a duration such as "500ms", "30s", "5m", "1h", "30d" or "00:00:30".</summary>
-    public static bool TryTime(string text, out TimeSpan time) => TimeText.TryRead(text, out time);
+    internal static bool TryTime(string text, out TimeSpan time) => TimeText.TryRead(text, out time);
 
     /// <summary>Formats a duration as the shortest text that <see cref="TryTime"/> can parse.</summary>
-    public static string Text(TimeSpan time)
+    internal static string Text(TimeSpan time)
     {
         var ms = (long)time.TotalMilliseconds;
         var (count, unit) = ms switch

@@ -11,6 +11,7 @@ public sealed record OptionProblem(string Field, string? Value, string Allowed)
     /// <summary>Gets the setting's name on the command line, if it has one.</summary>
     public string? Option => ActorClusterSettings.Find(Field)?.Option;
 
+    /// <inheritdoc/>
     public override string ToString() => Describe(Option is { } option ? $"{Field} ({option})" : Field);
 
     /// <summary>Describes the problem with the name by which the user specifies the setting.</summary>

@@ -19,7 +19,7 @@ public static class ProtoActorServices
     /// <param name="services">The application's services, which must include a node (<see cref="ActorClusterServices"/>).</param>
     public static IServiceCollection AddProtoActors(this IServiceCollection services)
     {
-        // AddActorCluster must not add these, because released programs add their own with TryAdd after it.
+        // AddActorCluster must not add these, because an application may add its own with TryAdd after it.
         services.TryAdd(SystemOfNode);
         services.TryAddSingleton(static provider => provider.GetRequiredService<ClusterNode>().Cluster);
         services.TryAddSingleton(static provider => provider.GetRequiredService<ActorSystem>().Root);

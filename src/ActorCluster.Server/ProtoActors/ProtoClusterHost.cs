@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains;
 using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Cluster;
@@ -54,7 +55,7 @@ sealed partial class ProtoClusterHost : IClusterProvider
         _configured = [.. given.ClusterKinds];
         var config = given.WithHeartbeatExpirationDisabled().WithClusterContextProducer(_ => RestoreMembers());
         Cluster = system.WithCluster(config).Cluster();
-        SetKinds([new ClusterKind(GrainHost.KvKind, Props.Empty)]);
+        SetKinds([new ClusterKind(WellKnownNames.KvKind, Props.Empty)]);
         Cluster.IdentityLookup = _joining;
         ClusterInternals.Set(Cluster, nameof(Cluster.Remote), system.Remote());
         ClusterInternals.Set(Cluster, "Provider", this);

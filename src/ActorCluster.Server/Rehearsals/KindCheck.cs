@@ -1,6 +1,7 @@
 using ActorCluster.Grains;
 using ActorCluster.Grains.Features.Deployments;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
-using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Space;
 using ActorCluster.Links;
@@ -9,7 +10,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Protocol.Space;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using ActorCluster.TableStore;
 
 namespace ActorCluster.Space;

@@ -1,8 +1,6 @@
 using System.Text;
-using ActorCluster.Grains;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Space;
 using ActorCluster.Protocol.Space;

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Access;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Microsoft.Extensions.Logging;
 using Proto.Remote.GrpcNet;
 

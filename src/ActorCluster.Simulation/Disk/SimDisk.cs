@@ -8,8 +8,7 @@ namespace ActorCluster.Simulation.Disk;
 /// Writes are kept or lost individually and may be torn. Directory changes (create, rename, delete) are kept or lost individually until their
 /// directory is synced. A crash invalidates the dead process's handles.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimDisk(IRandomSource random) : IFileSystem
+sealed class SimDisk(IRandomSource random) : IFileSystem
 {
     readonly SortedDictionary<string, SimDirectory> _directories = new(StringComparer.Ordinal);
     readonly HashSet<string> _locks = new(StringComparer.Ordinal);
@@ -255,5 +254,4 @@ enum CrashMode
 /// <summary>
 /// The exception that is thrown when the simulated process dies during a disk operation. Only the simulated node's driver catches it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedCrashException() : Exception("simulated crash in the middle of a disk operation");
+sealed class SimulatedCrashException() : Exception("simulated crash in the middle of a disk operation");

@@ -1,5 +1,5 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

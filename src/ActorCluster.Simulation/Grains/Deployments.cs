@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Tables.Typed;
 

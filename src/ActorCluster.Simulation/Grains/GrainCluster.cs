@@ -66,7 +66,7 @@ public sealed class GrainCluster
     public GrainClient Client(int number = 0) => _run.Client(number).Grains;
 
     /// <summary>Returns the table API of a client outside the cluster.</summary>
-    public TableCaller Tables(int number = 0) => _run.Client(number).Tables;
+    internal TableCaller Tables(int number = 0) => _run.Client(number).Tables;
 
     /// <summary>
     /// Returns the key and lease API of a client. Use it only for requests that do not wait, because watches and lock waits would leave the

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Links;
 using ActorCluster.Membership;
@@ -16,7 +16,6 @@ using ActorCluster.Simulation.Applications;
 using ActorCluster.Simulation.Groups;
 using ActorCluster.Simulation.Indexes;
 using ActorCluster.Tables.Typed;
-using ActorCluster.TableStore;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.Simulation.Grains;
@@ -278,7 +277,7 @@ sealed partial class GrainRun : GroupSimulation
     }
 
     internal override IStateMachine MakeMachine(SimNode node, GroupId group) => new CheckedMachine(
-        new PartitionStateMachine(_coordinator.PartitionOf(group).Id, new GrainStatePart(), new TablePart(new MemoryRowStore()))
+        new PartitionStateMachine(_coordinator.PartitionOf(group).Id, new GrainStatePart(), new TableStore.TablePart(new MemoryRowStore()))
         {
             Observer = new KeyFeed(maxChanges: 1, maxBytes: 1, Time),
             Journal = _options.JournalBytes > 0 ? new ChangeJournal(() => _options.JournalBytes) : null,

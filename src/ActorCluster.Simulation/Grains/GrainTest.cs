@@ -15,7 +15,6 @@ using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 using ActorCluster.Tables.Typed;
-using ActorCluster.TableStore;
 using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Grains;
@@ -39,7 +38,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IKind
     readonly TestLoop _loop = new();
     readonly GrainKinds _kinds = new();
     readonly GrainFakes _fakes = new();
-    readonly PartitionStateMachine _machine = new(0, new GrainStatePart(NewGrainRows()), new TablePart(new MemoryRowStore()));
+    readonly PartitionStateMachine _machine = new(0, new GrainStatePart(NewGrainRows()), new TableStore.TablePart(new MemoryRowStore()));
     readonly Dictionary<ulong, Action> _held = [];
     readonly HashSet<ulong> _released = [];
     readonly SoloGroup _group;
@@ -339,7 +338,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IKind
             StateVersion = _kinds.OptionsOf(Kind).StateVersion,
             BaseVersion = stored.Version,
         };
-        _loop.Run(() => _group.ProposeAsync(Commands.Of(GrainStatePart.PartName, command.ToByteString(), null, 0, 0), CancellationToken.None));
+        _loop.Run(() => _group.ReplicateAsync(Commands.Of(GrainStatePart.PartName, command.ToByteString(), null, 0, 0), CancellationToken.None));
         Restart();
     }
 

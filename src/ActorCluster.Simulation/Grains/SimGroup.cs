@@ -3,7 +3,6 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Simulation.Groups;
 using ActorCluster.Simulation.Histories;
 using Google.Protobuf;
@@ -27,7 +26,7 @@ sealed class SimGroup(SimNode node, SimReplica replica, GrainSimulationOptions o
         }
     }
 
-    public Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct)
+    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct)
     {
         var ended = new TaskCompletionSource<ProposalResult>();
         var term = replica.Core.Term;

@@ -12,7 +12,7 @@ namespace ActorCluster.Simulation.Grains;
 
 /// <summary>
 /// Manages the replicas of the simulated nodes, each according to the partition map that its node knows. It follows the same rules as
-/// <see cref="Keyspace.Actors.PartitionHost"/> (<see cref="SplitSteps"/> and <see cref="MergeSteps"/>), in simulation steps.
+/// <see cref="Keyspace.PartitionHost"/> (<see cref="SplitSteps"/> and <see cref="MergeSteps"/>), in simulation steps.
 /// </summary>
 sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
 {
@@ -37,7 +37,7 @@ sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
     });
 
     /// <summary>
-    /// Removes a batch of the data that splits have moved away, as <see cref="Keyspace.Actors.SplitWork.Tidy"/> does. The batches are small and
+    /// Removes a batch of the data that splits have moved away, as <see cref="Keyspace.SplitWork.Tidy"/> does. The batches are small and
     /// differ between replicas, so that commands, snapshots, splits and crashes meet every stage of a cleanup.
     /// </summary>
     void Tidy(SimNode node)

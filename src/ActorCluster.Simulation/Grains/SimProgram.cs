@@ -4,6 +4,7 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Features.DeadLetters;
 using ActorCluster.Grains.Features.Transfer;
 using ActorCluster.Grains.Turns;
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Tables.Calls;
 

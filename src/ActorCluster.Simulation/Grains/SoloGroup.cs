@@ -1,7 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Grains;
@@ -18,7 +17,7 @@ sealed class SoloGroup(GroupId id, NodeUid self, IStateMachine machine) : IRepli
         id, RaftRole.Leader, Term, self, machine.AppliedIndex, machine.AppliedIndex, 1, machine.AppliedIndex, 0, 0, 0, [self], machine.AppliedIndex,
         LeaderReady: true, IsNeeded: true, IsLeftOut: false, IsForced: false);
 
-    public Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct)
+    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct)
     {
         var entry = new Entry { Index = machine.AppliedIndex + 1, Term = Term, Kind = EntryKind.Command, Payload = command };
         return Task.FromResult(new ProposalResult(ProposalOutcome.Committed, entry.Index, Term, machine.Apply(entry), ErrorCode.None, self, ""));

@@ -12,8 +12,7 @@ namespace ActorCluster.Simulation.Groups;
 /// virtual time, with clients, a nemesis, and an oracle that checks every step. It first checks safety under faults. Then all faults heal and the
 /// cluster must make progress again. Finally, every key is read through every node, and the clients' history is checked.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class GroupSimulation
+class GroupSimulation
 {
     const long LivenessMicros = 120_000_000;
 

@@ -4,8 +4,7 @@ namespace ActorCluster.Simulation.Groups;
 /// Bugs that other systems have shipped (see tests/FAULTS.md), injected on purpose, because a harness that does not find them proves nothing. They
 /// exist only in the simulated shell; the product has no such switches.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum InjectedFault
+enum InjectedFault
 {
     None,
 

@@ -12,8 +12,7 @@ namespace ActorCluster.Simulation.Groups;
 /// </param>
 /// <param name="VirtualMicros">The virtual time that elapsed.</param>
 /// <param name="Coverage">How often each notable event occurred.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SimReport(
+sealed record SimReport(
     SwarmOptions Options,
     string? Failure,
     ulong TraceHash,
@@ -63,6 +62,7 @@ public sealed class Coverage
         foreach (var (what, times) in other._counts) Count(what, times);
     }
 
+    /// <inheritdoc/>
     public override string ToString() =>
         string.Join('\n', _counts.Select(c => string.Create(CultureInfo.InvariantCulture, $"  {c.Key,-44} {c.Value}")));
 }

@@ -10,8 +10,7 @@ namespace ActorCluster.Simulation.Groups;
 /// The parameters of one run, generated from its seed: sizes, speeds and a subset of the faults (swarm testing; Groce et al., 2012). Runs that omit a
 /// fault explore the others more deeply.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SwarmOptions
+sealed record SwarmOptions
 {
     static readonly JsonSerializerOptions Json =
         new() { Converters = { new JsonStringEnumConverter() }, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };

@@ -59,6 +59,7 @@ public sealed record Operation(
     long Invoked,
     long Returned)
 {
+    /// <inheritdoc/>
     public override string ToString()
     {
         var end = Returned == long.MaxValue ? "∞" : $"{Returned}";

@@ -5,8 +5,7 @@ namespace ActorCluster.Simulation.Histories;
 /// <summary>
 /// The sequential specification of one key: a register that can be absent, set, removed, added to, and compared and set.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RegisterModel
+static class RegisterModel
 {
     const char Arrow = '→';
 

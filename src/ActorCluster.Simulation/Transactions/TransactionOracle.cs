@@ -1,4 +1,3 @@
-using ActorCluster.Grains;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

@@ -18,8 +18,7 @@ namespace ActorCluster.TableStore;
 /// The table state of a partition: definitions, items, indexes, and the catalog entries whose names hash to it. Everything is stored as rows, so it
 /// can be in memory or on disk. Invariant: an item and its index rows change in the same log entry.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, IArchivedPart
+sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, IArchivedPart
 {
     /// <summary>All stored rows. <c>_rows</c> has only the visible ones.</summary>
     IRowStore _stored;

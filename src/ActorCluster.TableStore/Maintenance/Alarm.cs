@@ -1,4 +1,4 @@
-namespace ActorCluster.TableStore.Actors;
+namespace ActorCluster.TableStore;
 
 /// <summary>Signals when a partition's next maintenance is due. The thread that applies entries sets it, and it has a single waiter.</summary>
 sealed class Alarm(TimeProvider time)

@@ -1,11 +1,10 @@
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Tables;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.TableStore.Actors;
+namespace ActorCluster.TableStore;
 
 /// <summary>
 /// The <c>table-chores</c> actor. For each partition that this node leads, it proposes the entries that run table maintenance

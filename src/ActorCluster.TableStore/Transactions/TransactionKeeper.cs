@@ -5,7 +5,7 @@ using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
 using Google.Protobuf;
 
-namespace ActorCluster.TableStore.Actors;
+namespace ActorCluster.TableStore;
 
 /// <summary>
 /// Recovers the transactions of the partitions that this node leads. It aborts abandoned ones, and ensures that all participants learn of commits.
@@ -17,8 +17,7 @@ namespace ActorCluster.TableStore.Actors;
 /// <param name="deadlines">Provides deadlines for this class's own requests.</param>
 /// <param name="time">The node's time provider.</param>
 /// <param name="fail">Receives unexpected exceptions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionKeeper(
+sealed class TransactionKeeper(
     KeyspaceState state, TransactionEnds ends, KeyspaceOptions options, DeadlineTokens deadlines, TimeProvider time, Action<Exception> fail)
         : IDisposable
 {

@@ -9,8 +9,7 @@ namespace ActorCluster.Tables.Calls;
 /// Supplies the times that a transaction's coordinator has left out, for a leader that is about to propose the command. A node that finishes
 /// another caller's transaction sends no times. It is safe to call from any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommitTimes(TableCaller tables)
+sealed class CommitTimes(TableCaller tables)
 {
     /// <summary>Adds the missing times to a command that decides or resolves commits. The caller's request is not changed.</summary>
     /// <returns>Null, or the reason why a time is not available now.</returns>

@@ -6,15 +6,13 @@ namespace ActorCluster.Tables.Calls;
 /// <summary>The current state of a table.</summary>
 /// <param name="Entry">The table's catalog entry.</param>
 /// <param name="Indexes">The item count and size of the table itself (index 0) and of each index.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TableView(CatalogEntry Entry, IReadOnlyList<IndexState> Indexes);
+sealed record TableView(CatalogEntry Entry, IReadOnlyList<IndexState> Indexes);
 
 /// <summary>
 /// Creates, updates and deletes tables. A table's catalog entry is the source of truth and changes atomically. Follow-up work in the partitions, such
 /// as building an index, does not depend on one caller: the next caller that reads the table's state resumes it. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableAdmin(TableCaller tables, TimeProvider time)
+sealed class TableAdmin(TableCaller tables, TimeProvider time)
 {
     ulong NowMs => (ulong)time.GetUtcNow().ToUnixTimeMilliseconds();
 

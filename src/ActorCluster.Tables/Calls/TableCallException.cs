@@ -10,7 +10,9 @@ public sealed class TableCallException(Failure failure) : RequestFailedException
     /// <summary>Gets the failure, with its error code, outcome and message.</summary>
     public Failure Failure => failure;
 
+    /// <inheritdoc/>
     public override OutcomeKind Outcome => failure.Outcome;
 
+    /// <inheritdoc/>
     public override ErrorCode Error => failure.Code;
 }

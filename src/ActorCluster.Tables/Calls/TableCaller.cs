@@ -11,8 +11,7 @@ namespace ActorCluster.Tables.Calls;
 /// Sends table requests to partitions, for both nodes and clients. If a partition does not know a table, it is sent the definition and the request is
 /// retried. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableCaller(PartitionCaller caller) : IRangeSource
+sealed class TableCaller(PartitionCaller caller) : IRangeSource
 {
     /// <summary>Gets the caller for transactions, which read or write several items atomically in any partitions.</summary>
     public TransactionCaller Transactions => field ??= new TransactionCaller(this, caller);

@@ -8,8 +8,7 @@ namespace ActorCluster.Tables.Calls;
 /// A bounded cache that finds tables by name. Entries may be stale: partitions reject a request for a different version of the table, which triggers
 /// a new lookup. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableDirectory(TableCaller tables, TableAdmin admin)
+sealed class TableDirectory(TableCaller tables, TableAdmin admin)
 {
     /// <summary>The number of cached tables at which the cache is cleared. No application uses that many at once.</summary>
     const int MostRemembered = 10_000;

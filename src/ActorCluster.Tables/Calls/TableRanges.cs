@@ -9,8 +9,7 @@ using Google.Protobuf;
 namespace ActorCluster.Tables.Calls;
 
 /// <summary>Options for reading one page of a range of items.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PageRequest
+sealed record PageRequest
 {
     public Condition? Filter { get; init; }
 
@@ -37,8 +36,7 @@ public sealed record PageRequest
 /// <param name="Scanned">How many were looked at.</param>
 /// <param name="ScannedBytes">By the items' sizes.</param>
 /// <param name="Last">The key attributes of the last evaluated item, for the next page, or null if there are no more pages.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TablePage(IReadOnlyList<Item> Items, int Count, int Scanned, long ScannedBytes, Item? Last)
+sealed record TablePage(IReadOnlyList<Item> Items, int Count, int Scanned, long ScannedBytes, Item? Last)
 {
     /// <summary>Enumerates <see cref="Items"/> without retaining them, which takes far less memory for items of many small values.</summary>
     public IEnumerable<Item> EachItem() => Items is EncodedItems encoded ? encoded.OneByOne() : Items;
@@ -49,8 +47,7 @@ public sealed record TablePage(IReadOnlyList<Item> Items, int Count, int Scanned
 /// items, so an index is read from all partitions and merged in index order. Invariant: the order depends only on the items, not on which partitions
 /// own them, so a page's last item determines where the next page starts, even across splits.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableRanges
+sealed class TableRanges
 {
     readonly IRangeSource _tables;
 

@@ -4,8 +4,7 @@ using ActorCluster.Protocol.Tables;
 namespace ActorCluster.Tables.Calls;
 
 /// <summary>Lists and reads the shards of a table's stream while partitions are split and merged. It is safe to call from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableShards(TableCaller tables)
+sealed class TableShards(TableCaller tables)
 {
     /// <summary>Returns the shards that a partition's response lists. A partition without lineage has only its original shard.</summary>
     public static IReadOnlyList<StreamShard> Of(uint partition, StreamRead read) =>

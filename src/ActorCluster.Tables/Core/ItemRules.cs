@@ -7,8 +7,7 @@ using ActorCluster.Tables.Values;
 namespace ActorCluster.Tables;
 
 /// <summary>Validation rules for items from any source. Each check returns Amazon DynamoDB's error message for a violation, or null.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ItemRules
+static class ItemRules
 {
     /// <summary>The maximum item size, as measured by <see cref="AttributeValues.SizeOf(Item)"/>.</summary>
     public const int MaxItemBytes = TableLimits.ItemBytes;

@@ -9,8 +9,7 @@ namespace ActorCluster.Tables.Calls;
 /// Verifies the content of repair requests: a table's definition, or the outcome of transactions. A reader sends these to partitions that lack the
 /// information, and must not be able to send them anything else.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RepairClaims(TableCaller tables)
+sealed class RepairClaims(TableCaller tables)
 {
     const int PageSize = 100;
 

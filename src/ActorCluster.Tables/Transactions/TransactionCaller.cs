@@ -6,20 +6,17 @@ using ActorCluster.Tables.Keys;
 namespace ActorCluster.Tables.Calls;
 
 /// <summary>A write of a transaction.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TransactionWrite(TableDefinition Table, ItemWrite Write)
+readonly record struct TransactionWrite(TableDefinition Table, ItemWrite Write)
 {
     /// <summary>A write to the same item that is sent instead, or null. A retry under a token is still compared with <see cref="Write"/>.</summary>
     public ItemWrite? Substitute { get; init; }
 }
 
 /// <summary>One read in a transaction. An empty projection reads the whole item.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TransactionRead(TableDefinition Table, Item Key, IReadOnlyList<DocumentPath> Projection);
+readonly record struct TransactionRead(TableDefinition Table, Item Key, IReadOnlyList<DocumentPath> Projection);
 
 /// <summary>How a transaction ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransactionEnd
+enum TransactionEnd
 {
     /// <summary>All writes were applied atomically.</summary>
     Committed,
@@ -40,12 +37,10 @@ public enum TransactionEnd
 /// <summary>The result of a transaction.</summary>
 /// <param name="End">How the transaction ended.</param>
 /// <param name="Items">The result of each write, in order. It is empty unless the transaction was committed or rejected.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionResult(TransactionEnd End, IReadOnlyList<ItemWritten> Items);
+sealed record TransactionResult(TransactionEnd End, IReadOnlyList<ItemWritten> Items);
 
 /// <summary>Writes and reads items atomically across any number of partitions (docs/internals/transactions.md). Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionCaller
+sealed class TransactionCaller
 {
     static readonly TimeSpan AfterSplit = TimeSpan.FromMilliseconds(20);
 

@@ -8,8 +8,7 @@ namespace ActorCluster.Tables.Calls;
 /// Finishes transactions that other callers started, on behalf of participant partitions and transaction coordinators. The caller must retry later
 /// whatever cannot be done now.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionEnds(TableCaller tables, PartitionCaller caller)
+sealed class TransactionEnds(TableCaller tables, PartitionCaller caller)
 {
     /// <summary>Makes the transaction coordinator abort a transaction if it is undecided, and makes a partition apply the outcome.</summary>
     public async Task EndAsync(TransactionId transaction, uint partition, CancellationToken ct)

@@ -10,8 +10,7 @@ namespace ActorCluster.Tables.Calls;
 /// asynchronous reads and does not close the file. A read throws <see cref="InvalidDataException"/> for damaged gzip data and
 /// <see cref="DecoderFallbackException"/> for invalid text. UTF-8 passes unchecked, so that its parser can name the line of an invalid byte.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ImportText
+static class ImportText
 {
     const int SignatureBytes = 4;
 

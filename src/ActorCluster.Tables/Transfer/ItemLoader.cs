@@ -8,8 +8,7 @@ namespace ActorCluster.Tables.Calls;
 /// <summary>Writes many items to a table in batches. If several items have the same key, the last one wins.</summary>
 /// <param name="tables">Sends the requests.</param>
 /// <param name="find">Returns the table's current definition, or throws.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ItemLoader(TableCaller tables, Func<CancellationToken, Task<TableDefinition>> find)
+sealed class ItemLoader(TableCaller tables, Func<CancellationToken, Task<TableDefinition>> find)
 {
     const int ItemsAtOnce = 100;
     const int BytesAtOnce = 1024 * 1024;

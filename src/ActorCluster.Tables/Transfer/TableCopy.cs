@@ -9,8 +9,7 @@ namespace ActorCluster.Tables.Calls;
 /// Copies a table's items to another table that has the same key schema and no other writers. Each item is copied as of the time it is read. If the
 /// source retains history, the copy can then be rewound to a single point in time. It is safe to restart at any point.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableCopy(TableCaller tables)
+sealed class TableCopy(TableCaller tables)
 {
     const int ItemsAtOnce = 100;
 

@@ -13,8 +13,7 @@ namespace ActorCluster.Tables.Calls;
 /// Exports a table's items as JSON lines and imports them, in the format that Amazon DynamoDB uses: <c>{"Item":{"name":{"S":"Ann"}}}</c>. Each item
 /// is exported as of the time it is read; use a backup for a single point in time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableTransfer(TableCaller tables)
+sealed class TableTransfer(TableCaller tables)
 {
     /// <summary>Gets the receiver of progress reports, which give the number of items read so far.</summary>
     public IProgress<long>? Progress { get; init; }

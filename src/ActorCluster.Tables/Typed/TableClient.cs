@@ -27,7 +27,7 @@ public sealed class TableClient
     /// <param name="caller">Sends requests to partitions.</param>
     /// <param name="time">Provides the timestamps of catalog changes.</param>
     /// <param name="mapper">The item mapper, or null for <see cref="ItemMapper.Default"/>.</param>
-    public TableClient(TableCaller caller, TimeProvider time, ItemMapper? mapper = null)
+    internal TableClient(TableCaller caller, TimeProvider time, ItemMapper? mapper = null)
         : this(_ => ValueTask.FromResult(caller), time, mapper)
     {
     }
@@ -38,7 +38,7 @@ public sealed class TableClient
     /// </param>
     /// <param name="time">Provides the timestamps of catalog changes.</param>
     /// <param name="mapper">The item mapper, or null for <see cref="ItemMapper.Default"/>.</param>
-    public TableClient(Func<CancellationToken, ValueTask<TableCaller>> reach, TimeProvider time, ItemMapper? mapper = null) =>
+    internal TableClient(Func<CancellationToken, ValueTask<TableCaller>> reach, TimeProvider time, ItemMapper? mapper = null) =>
         (_reach, _time, _mapper) = (reach, time, mapper ?? ItemMapper.Default);
 
     /// <summary>Gets whether tokens are deadlines, so that a request throws its failure even with <c>OriginalExceptions</c>.</summary>

@@ -4,8 +4,7 @@ using ActorCluster.Protocol.Tables;
 namespace ActorCluster.Tables.Typed;
 
 /// <summary>Parses keys in the text form used on command lines and in URLs.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TextKeys
+static class TextKeys
 {
     /// <summary>Parses a key attribute: its name, followed by <c>:N</c> for a number or <c>:B</c> for a binary.</summary>
     /// <exception cref="ArgumentException">The type is invalid or the name is empty.</exception>

@@ -3,8 +3,7 @@ using ActorCluster.Protocol.Access;
 namespace ActorCluster.Web.Access;
 
 /// <summary>The token and audit log operations that the HTTP API uses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAccessOperations
+interface IAccessOperations
 {
     /// <summary>
     /// Executes an operator's request. It always returns a reply, in which <see cref="AccessReply.Failure"/> is set if the request failed.

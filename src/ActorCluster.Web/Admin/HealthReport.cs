@@ -17,8 +17,7 @@ namespace ActorCluster.Web.Admin;
 /// <param name="Reasons">Why the node is not ready.</param>
 /// <param name="Broken">Why the cluster is not fully healthy.</param>
 /// <param name="Warnings">Other conditions that need an operator's attention.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HealthReport(
+sealed record HealthReport(
     string Node, string State,
     bool Formed, IReadOnlyList<string> WaitingFor, IReadOnlyList<string> Reasons, IReadOnlyList<string> Broken, IReadOnlyList<string> Warnings)
 {

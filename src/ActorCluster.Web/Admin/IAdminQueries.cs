@@ -10,8 +10,7 @@ using Google.Protobuf;
 namespace ActorCluster.Web.Admin;
 
 /// <summary>Provides this node's current view of the cluster, as the admin actor reports it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAdminQueries
+interface IAdminQueries
 {
     Members Members();
 

@@ -3,8 +3,7 @@ namespace ActorCluster.Web.Admin;
 /// <summary>Computes a node's health report on demand. This class is thread-safe.</summary>
 /// <param name="self">The name of the node.</param>
 /// <param name="admin">The node's view of the cluster.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeHealth(string self, IAdminQueries admin)
+sealed class NodeHealth(string self, IAdminQueries admin)
 {
     volatile bool _wasReady;
 

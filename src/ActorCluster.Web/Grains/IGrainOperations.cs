@@ -5,8 +5,7 @@ using Google.Protobuf;
 namespace ActorCluster.Web.Grains;
 
 /// <summary>The grain operations that the HTTP API uses. Any node can reach any grain.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IGrainOperations
+interface IGrainOperations
 {
     /// <summary>Gets all kinds and their methods, as JSON.</summary>
     ReadOnlyMemory<byte> Description { get; }

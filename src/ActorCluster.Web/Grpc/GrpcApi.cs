@@ -22,8 +22,7 @@ namespace ActorCluster.Web.Grpc;
 /// <param name="RequestTimeout">The timeout of a call that has no deadline.</param>
 /// <param name="Memory">The node's memory budget.</param>
 /// <param name="Guard">Authenticates callers by token, or null to allow every caller that reaches the API.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrpcApiSettings(string NodeName, TimeSpan RequestTimeout, MemoryBudget Memory, AccessGuard? Guard)
+sealed record GrpcApiSettings(string NodeName, TimeSpan RequestTimeout, MemoryBudget Memory, AccessGuard? Guard)
 {
     /// <summary>Gets the policy for calls from web pages, such as gRPC-Web calls. It applies only without tokens.</summary>
     public OriginPolicy Origins { get; init; } = new([]);
@@ -33,8 +32,7 @@ public sealed record GrpcApiSettings(string NodeName, TimeSpan RequestTimeout, M
 /// A node's gRPC API (protos/actorcluster/v1/api.proto), served on the cluster port or by an application's server. This class holds what all its
 /// services share: authorization, deadlines, limits and error handling. It is thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class GrpcApi
+sealed partial class GrpcApi
 {
     const int MostStreams = WebLimits.GrpcStreams;
 

@@ -6,8 +6,7 @@ using ActorCluster.Web.Grains;
 namespace ActorCluster.Web.Keys;
 
 /// <summary>The key-value operations that the HTTP API uses. Any node can reach any key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKvOperations
+interface IKvOperations
 {
     /// <summary>Gets the list and watch operations, or null if they are not available yet.</summary>
     KeyOperations? Keys => null;

@@ -9,8 +9,7 @@ namespace ActorCluster.Web.Keys;
 /// Reads a key from a request target. It uses the raw target rather than the framework's decoded path, so that a key can contain any UTF-8, including
 /// slashes and dots, literally or percent-encoded (RFC 3986, section 2.1).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KvPath
+static class KvPath
 {
     public const string Prefix = "/v1/kv/";
 

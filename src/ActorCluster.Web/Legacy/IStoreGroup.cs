@@ -4,8 +4,7 @@ namespace ActorCluster.Web.Legacy;
 /// Emulates the single Raft group of the legacy stores with the group of the first partition. That partition's leader is reported as the leader,
 /// although any node can execute any request.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStoreGroup
+interface IStoreGroup
 {
     /// <summary>Returns the state of the group, as this node knows it.</summary>
     ValueTask<StoreGroup> LookAsync(CancellationToken ct);
@@ -14,8 +13,7 @@ public interface IStoreGroup
 /// <summary>A node of the group.</summary>
 /// <param name="Name">The name of the node.</param>
 /// <param name="Http">The address of its HTTP API, as host:port.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreNode(string Name, string Http)
+sealed record StoreNode(string Name, string Http)
 {
     /// <summary>Gets the node's next index and match index as the leader tracks them, or null if this node does not know them.</summary>
     public (ulong Next, ulong Match)? Log { get; init; }
@@ -27,8 +25,7 @@ public sealed record StoreNode(string Name, string Http)
 /// <param name="Leader">The leader, or null if none is known.</param>
 /// <param name="Role">This node's role: follower, candidate or leader.</param>
 /// <param name="Term">The current term.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreGroup(StoreNode Self, IReadOnlyList<StoreNode> Peers, StoreNode? Leader, string Role, ulong Term)
+sealed record StoreGroup(StoreNode Self, IReadOnlyList<StoreNode> Peers, StoreNode? Leader, string Role, ulong Term)
 {
     /// <summary>Gets the milliseconds since the last message from the leader, or -1 if unknown.</summary>
     public long LeaderSilentMs { get; init; } = -1;

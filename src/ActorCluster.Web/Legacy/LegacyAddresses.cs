@@ -9,8 +9,7 @@ namespace ActorCluster.Web.Legacy;
 /// <param name="own">This node's address for the legacy API, as others reach it.</param>
 /// <param name="ownHttp">The advertised address of this node's HTTP API.</param>
 /// <param name="isTls">Whether the API uses TLS.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LegacyAddresses(HostPort own, HostPort ownHttp, bool isTls)
+sealed class LegacyAddresses(HostPort own, HostPort ownHttp, bool isTls)
 {
     readonly int _distance = own.Port - ownHttp.Port;
 

@@ -8,8 +8,7 @@ namespace ActorCluster.Web.Legacy;
 /// <param name="group">The Raft group that represents the legacy stores' group.</param>
 /// <param name="memory">The node's memory budget.</param>
 /// <param name="time">The node's time provider.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LegacyApis(IKvOperations node, IStoreGroup group, MemoryBudget memory, TimeProvider time)
+sealed class LegacyApis(IKvOperations node, IStoreGroup group, MemoryBudget memory, TimeProvider time)
 {
     /// <summary>The commit timeout of the legacy key-value store.</summary>
     static readonly TimeSpan KeysTimeout = TimeSpan.FromSeconds(2);

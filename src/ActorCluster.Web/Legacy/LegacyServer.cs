@@ -19,8 +19,7 @@ namespace ActorCluster.Web.Legacy;
 /// <param name="time">The clock for request ids and durations.</param>
 /// <param name="logs">The server's logger factory.</param>
 /// <param name="guard">Requires an unrestricted token, sent as for the HTTP API. Null allows every caller.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class LegacyServer(
+sealed partial class LegacyServer(
     ILegacyApi api, HostPort listen, TlsOptions? tls, MemoryBudget memory, TimeProvider time, ILoggerFactory logs, AccessGuard? guard = null)
     : HttpFrontDoor(listen, tls, memory, time, logs)
 {
@@ -79,8 +78,7 @@ public sealed partial class LegacyServer(
 }
 
 /// <summary>The request handler of a legacy API. It may throw exceptions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILegacyApi
+interface ILegacyApi
 {
     Task AnswerAsync(HttpContext http);
 }

@@ -10,8 +10,7 @@ namespace ActorCluster.Web.OpenId;
 /// Authenticates callers with tokens from an OpenID Connect issuer. The signing keys are fetched every hour, and when a token names an unknown key;
 /// cached keys remain valid while the issuer is unreachable. A token is validated once and cached until it expires.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
+sealed partial class OpenIdIssuer : ITokenIssuer, IDisposable
 {
     static readonly TimeSpan RenewEvery = TimeSpan.FromHours(1);
 

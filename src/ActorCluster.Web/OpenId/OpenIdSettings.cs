@@ -8,8 +8,7 @@ namespace ActorCluster.Web.OpenId;
 /// <param name="NameClaim">The claim that identifies the user.</param>
 /// <param name="RoleClaim">The claim whose values grant rights. Use a dot to name a nested claim.</param>
 /// <param name="Rights">The rights for each claim value. A user with several values gets the first matching entry.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenIdSettings(
+sealed record OpenIdSettings(
     string Issuer, IReadOnlyList<string> Audiences, string NameClaim, string RoleClaim, IReadOnlyList<ClaimRights> Rights)
 {
     /// <summary>Gets the client with which the dashboard signs users in at the issuer, or null to disable that sign-in.</summary>
@@ -23,15 +22,13 @@ public sealed record OpenIdSettings(
 /// <param name="Id">The client id, which is the audience of the tokens that it receives.</param>
 /// <param name="Secret">The client secret, or null if only PKCE protects the authorization code.</param>
 /// <param name="Scope">The requested scopes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenIdClient(string Id, string? Secret, string Scope);
+sealed record OpenIdClient(string Id, string? Secret, string Scope);
 
 /// <summary>The rights of users whose role claim has a given value.</summary>
 /// <param name="Value">The claim value.</param>
 /// <param name="Role">The granted role.</param>
 /// <param name="Limits">The restrictions, or null for none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClaimRights(string Value, AccessRole Role, AccessLimits? Limits)
+sealed record ClaimRights(string Value, AccessRole Role, AccessLimits? Limits)
 {
     /// <summary>A human-readable description of the format that <see cref="TryRead"/> parses.</summary>
     public const string Allowed = "VALUE=ROLE with commas between, such as sre=operator,shop=writer keys=orders/ table=music kind=cart";

@@ -1,4 +1,4 @@
-using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Workflows;
 

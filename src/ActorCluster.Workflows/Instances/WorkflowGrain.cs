@@ -88,7 +88,7 @@ partial class WorkflowGrain : ReplicatedGrain<InstanceState>
         }
     }
 
-    public WorkflowHost Host { get; }
+    public new WorkflowHost Host { get; }
 
     public string Name { get; }
 

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Workflows;

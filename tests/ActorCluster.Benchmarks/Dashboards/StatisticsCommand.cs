@@ -6,7 +6,7 @@ using ActorCluster.Benchmarks.Shapes;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Client;
 using ActorCluster.Grains.Diagnostics;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol.Grains;
 using Microsoft.Extensions.DependencyInjection;

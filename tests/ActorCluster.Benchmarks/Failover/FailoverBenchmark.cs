@@ -31,7 +31,7 @@ sealed class FailoverBenchmark(FailoverSettings settings, string nodeDll, Action
         using var system = new ActorClusterSystem(nodeDll, settings.Directory, settings.Partitions);
 
         // A replica logs the loss of its leader only at this level.
-        foreach (var server in system.Servers) server.Variables["Logging__LogLevel__ActorCluster.Raft.Actors.RaftGroupActor"] = "Debug";
+        foreach (var server in system.Servers) server.Variables["Logging__LogLevel__ActorCluster.Raft.RaftGroupActor"] = "Debug";
         progress("starting three nodes");
         await system.StartAsync(ct);
         var workload = new Workload(settings.Keys);

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Google.Protobuf;
 
 namespace ActorCluster.Benchmarks.Groups;
@@ -23,7 +23,7 @@ sealed class Proposer(IReadOnlyList<IReplicaGroup> groups, int index, int propos
         for (var next = index % groups.Count; clock.Elapsed < until; next = Next(next))
         {
             var began = clock.Elapsed;
-            var result = await groups[next].ProposeAsync(_command, ct);
+            var result = await groups[next].ReplicateAsync(_command, ct);
             var ended = clock.Elapsed;
             if (result.Outcome != ProposalOutcome.Committed)
             {

@@ -1,6 +1,6 @@
 using System.Collections;
-using ActorCluster.Grains;
 using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;

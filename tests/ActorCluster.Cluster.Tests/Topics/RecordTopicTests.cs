@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Cluster.Tests.Observers;
 using ActorCluster.Grains;
+using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

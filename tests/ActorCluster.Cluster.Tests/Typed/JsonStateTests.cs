@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

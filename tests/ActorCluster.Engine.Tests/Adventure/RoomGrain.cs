@@ -45,7 +45,7 @@ public sealed class RoomGrain : Grain<RoomState>, IRoom
         return Task.CompletedTask;
     }
 
-    public Task<Being?> Find(string name) => Task.FromResult(State.Beings.Values.FirstOrDefault(b => b.Name == name));
+    public new Task<Being?> Find(string name) => Task.FromResult(State.Beings.Values.FirstOrDefault(b => b.Name == name));
 
     public Task Drop(Thing thing)
     {

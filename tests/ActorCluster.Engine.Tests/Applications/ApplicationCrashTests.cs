@@ -43,7 +43,7 @@ public sealed class ApplicationCrashTests
         IsNetworkReliable = true,
         ApplicationNodes = 1,
         RecordsCrashes = true,
-        Grains = new() { Patience = TimeSpan.FromSeconds(10) },
+        Grains = new() { DeadLetterAfter = TimeSpan.FromSeconds(10) },
     };
 
     /// <remarks>The leader sends a tick in attempts, so the time of the crash decides which attempt notices it.</remarks>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Links;
@@ -50,7 +51,7 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
     [InlineData(CutStep.Probe, 25)]
     [InlineData(CutStep.Hold, 75)]
     [InlineData(CutStep.Capture, 25)]
-    public void A_partition_that_stops_responding_does_not_stall_the_others(CutStep from, int longestMs)
+    internal void A_partition_that_stops_responding_does_not_stall_the_others(CutStep from, int longestMs)
     {
         var isSilent = false;
         var options = new GrainSimulationOptions

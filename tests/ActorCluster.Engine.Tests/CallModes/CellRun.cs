@@ -219,7 +219,7 @@ sealed class CellRun(GrainForm grain, MethodForm method, CallOrigin origin) : Ru
 
     void Simulate(Func<Task> experiments)
     {
-        Options = Options with { Partitions = 1, Limit = TimeSpan.FromMinutes(1), Grains = new() { Patience = TimeSpan.FromSeconds(2) } };
+        Options = Options with { Partitions = 1, Limit = TimeSpan.FromMinutes(1), Grains = new() { DeadLetterAfter = TimeSpan.FromSeconds(2) } };
         Run(kinds => Register(kinds, InheritsReminder ? GrainForm.Durable : grain), async () =>
         {
             await Probe("sender").Add(1); // The experiments are timed, so they begin after the election.

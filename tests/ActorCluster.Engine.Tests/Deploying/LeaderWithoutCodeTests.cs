@@ -13,7 +13,7 @@ public sealed class LeaderWithoutCodeTests : RuleTest
     int _activations;
 
     public LeaderWithoutCodeTests() =>
-        Options = Options with { Nodes = 3, Partitions = 1, Grains = new() { Patience = TimeSpan.FromSeconds(1) } };
+        Options = Options with { Nodes = 3, Partitions = 1, Grains = new() { DeadLetterAfter = TimeSpan.FromSeconds(1) } };
 
     long Stored => Cluster.State<Int64Value>("new", "a").Value;
 

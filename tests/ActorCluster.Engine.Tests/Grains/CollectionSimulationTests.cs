@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Grains;
+using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
 using Google.Protobuf.WellKnownTypes;

@@ -1,5 +1,6 @@
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -27,7 +28,7 @@ public sealed class DeadLetterSimulationTests
         Partitions = 2,
         Splits = 4,
         Merges = 3,
-        Grains = new GrainOptions { Patience = TimeSpan.FromMilliseconds(300), MaxDeadLetterBytes = 12_000 },
+        Grains = new GrainOptions { DeadLetterAfter = TimeSpan.FromMilliseconds(300), MaxDeadLetterBytes = 12_000 },
     };
 
     [Fact]

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Simulation.Grains;
 using ActorCluster.Tables.Typed;
 using Google.Protobuf.WellKnownTypes;

@@ -11,7 +11,7 @@ sealed class Interpreter(IGrainCaller grains, TimeProvider time, GrainAccess? ac
     const string ContextKey = "step";
 
     /// <summary>The internal exception with which a built-in grain rejects a call as <c>Overloaded</c>.</summary>
-    static readonly Type RetryLater = typeof(Turn).Assembly.GetType("ActorCluster.Grains.Turns.RetryLaterException", throwOnError: true)!;
+    static readonly Type RetryLater = typeof(ActorCluster.Grains.Turns.RetryLaterException);
 
     /// <summary>A call waits for a full queue within its run, so only a full backlog makes its delivery fail immediately.</summary>
     static readonly string[] FullBacklogs = ["busy"];

@@ -52,7 +52,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         Partitions = 2,
         Faults = [],
         IsNetworkReliable = true,
-        Grains = new() { Patience = TimeSpan.FromMilliseconds(200), IsMemoryShort = () => false },
+        Grains = new() { DeadLetterAfter = TimeSpan.FromMilliseconds(200), IsMemoryShort = () => false },
     };
 
     // Registration costs more than a program, so all clusters share the kinds.

@@ -45,15 +45,15 @@ class JsonStepGrain<TState> : Grain<TState>, ISteps, ITransactionSteps, IReentra
 class JsonStepGrain(TimeProvider time, Form form) : JsonStepGrain<JsonMarks>(time, form);
 
 [Reentrant]
-sealed class ReentrantStepGrain(TimeProvider time) : JsonStepGrain(time, Form.Reentrant);
+sealed class ReentrantStepGrain(TimeProvider time) : JsonStepGrain(time, Tests.Model.Form.Reentrant);
 
 [GroupCommit]
-sealed class BatchedStepGrain(TimeProvider time) : JsonStepGrain(time, Form.Batched);
+sealed class BatchedStepGrain(TimeProvider time) : JsonStepGrain(time, Tests.Model.Form.Batched);
 
 [KindOptions(IdleSeconds = 1)]
-sealed class ShortLivedStepGrain(TimeProvider time) : JsonStepGrain(time, Form.ShortLived);
+sealed class ShortLivedStepGrain(TimeProvider time) : JsonStepGrain(time, Tests.Model.Form.ShortLived);
 
-sealed class OwnFilterStepGrain(TimeProvider time) : JsonStepGrain(time, Form.OwnFilter), IIncomingGrainFilter
+sealed class OwnFilterStepGrain(TimeProvider time) : JsonStepGrain(time, Tests.Model.Form.OwnFilter), IIncomingGrainFilter
 {
     public Task InvokeAsync(IncomingGrainCall call, Func<Task> next) => new Forms.Guard().InvokeAsync(call, next);
 }
@@ -71,7 +71,7 @@ sealed class EventSourcedStepGrain : EventSourcedGrain<ProtobufMarks>, ISteps, I
             state.Marks.Clear();
             state.Marks.Add(replaced.Marks);
         });
-        OnEvents<Step>(Form.EventSourced.Topic(), events => Interpreter.RunBatchAsync(events));
+        OnEvents<Step>(Tests.Model.Form.EventSourced.Topic(), events => Interpreter.RunBatchAsync(events));
         OnEvent<PlainEvent>(published => (Task)Interpreter.RunAsync(published.Call));
         OnEvent<TransactionEvent>(OnTransactionEvent);
     }
@@ -114,7 +114,7 @@ sealed class JournaledStepGrain : EventSourcedGrain<JsonMarks, IMarksEvent>, IJo
     public JournaledStepGrain(TimeProvider time)
     {
         _time = time;
-        OnEvents<Step>(Form.Journaled.Topic(), events => Interpreter.RunBatchAsync(events));
+        OnEvents<Step>(Tests.Model.Form.Journaled.Topic(), events => Interpreter.RunBatchAsync(events));
         OnEvent<PlainEvent>(published => (Task)Interpreter.RunAsync(published.Call));
         OnEvent<TransactionEvent>(OnTransactionEvent);
     }
@@ -167,7 +167,7 @@ sealed class InMemoryStepGrain : InMemoryGrain, ISteps, IReentrantSteps
     public InMemoryStepGrain(TimeProvider time)
     {
         _time = time;
-        OnEvents<Step>(Form.InMemory.Topic(), events => Interpreter.RunBatchAsync(events));
+        OnEvents<Step>(Tests.Model.Form.InMemory.Topic(), events => Interpreter.RunBatchAsync(events));
         OnEvent<PlainEvent>(published => (Task)Interpreter.RunAsync(published.Call));
     }
 
@@ -213,7 +213,7 @@ sealed class ServiceStepGrain : StepServiceBase<ProtobufMarks>
     public ServiceStepGrain(TimeProvider time)
     {
         _time = time;
-        OnEvents<Step>(Form.Service.Topic(), events => Interpreter.RunBatchAsync(events));
+        OnEvents<Step>(Tests.Model.Form.Service.Topic(), events => Interpreter.RunBatchAsync(events));
         OnEvent<PlainEvent>(published => (Task)Interpreter.RunAsync(published.Call));
         OnEvent<TransactionEvent>(OnTransactionEvent);
     }

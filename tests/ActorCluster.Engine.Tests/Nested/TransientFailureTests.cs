@@ -135,7 +135,7 @@ public sealed class TransientFailureTests : FailoverTest
     [Fact]
     public void G12_A_reentrant_callee_that_was_interrupted_leaves_a_dead_letter()
     {
-        Options = Options with { Nodes = 3, Partitions = 4, Grains = new() { Patience = TimeSpan.FromSeconds(2) } };
+        Options = Options with { Nodes = 3, Partitions = 4, Grains = new() { DeadLetterAfter = TimeSpan.FromSeconds(2) } };
         Run(async () =>
         {
             var stock = await ElsewhereAsync();

@@ -20,7 +20,7 @@ public sealed class CrashLoopTests : RuleTest
         Nodes = 3,
         Partitions = 1,
         RecordsCrashes = true,
-        Grains = new() { Patience = TimeSpan.FromSeconds(5) },
+        Grains = new() { DeadLetterAfter = TimeSpan.FromSeconds(5) },
     };
 
     [Theory]

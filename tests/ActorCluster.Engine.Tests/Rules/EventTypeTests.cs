@@ -17,7 +17,7 @@ public sealed class EventTypeTests : RuleTest
 {
     readonly List<object> _handled = [];
 
-    public EventTypeTests() => Options = Options with { Grains = new() { DeploymentPatience = TimeSpan.FromSeconds(1) } };
+    public EventTypeTests() => Options = Options with { Grains = new() { MaxDeploymentWait = TimeSpan.FromSeconds(1) } };
 
     [Fact]
     public void An_event_does_not_run_the_handler_of_another_type() => Run(AddAuditor(handlesOrders: false), async () =>

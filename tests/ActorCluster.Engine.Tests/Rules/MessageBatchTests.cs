@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;

@@ -11,7 +11,7 @@ public sealed class MovedReminderTests : RuleTest
     bool _isBroken = true;
     int _ticks;
 
-    public MovedReminderTests() => Options = Options with { Grains = new() { Patience = TimeSpan.FromMilliseconds(200) } };
+    public MovedReminderTests() => Options = Options with { Grains = new() { DeadLetterAfter = TimeSpan.FromMilliseconds(200) } };
 
     [Theory]
     [InlineData("plain")]

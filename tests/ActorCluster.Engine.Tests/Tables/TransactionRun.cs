@@ -7,6 +7,7 @@ using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Expressions;
 using ActorCluster.Tables.Keys;
 using ActorCluster.Tables.Values;
+using ActorCluster.Testing.Transactions;
 
 namespace ActorCluster.Engine.Tests.Tables;
 

@@ -14,7 +14,7 @@ public sealed class KeyedTopicTests : RuleTest
 
     bool _isRepaired;
 
-    public KeyedTopicTests() => Options = Options with { Grains = new() { Patience = TimeSpan.FromSeconds(1), MaxBacklogBytes = 200_000 } };
+    public KeyedTopicTests() => Options = Options with { Grains = new() { DeadLetterAfter = TimeSpan.FromSeconds(1), MaxBacklogBytes = 200_000 } };
 
     TopicOperations Operator => new(Client);
 

@@ -1,5 +1,6 @@
 using ActorCluster.Engine.Tests.Rules;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -25,7 +26,7 @@ public sealed class TopicSeedTests
         Partitions = 2,
         Splits = 1,
         Merges = 1,
-        Grains = new() { Patience = TimeSpan.FromMilliseconds(300) },
+        Grains = new() { DeadLetterAfter = TimeSpan.FromMilliseconds(300) },
     };
 
     public enum PlantedFault

@@ -1,4 +1,4 @@
-using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;

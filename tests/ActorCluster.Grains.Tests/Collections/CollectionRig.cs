@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;

@@ -1,3 +1,4 @@
+using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 

@@ -3,6 +3,7 @@ using System.Reflection.Emit;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Serialization;
 using Google.Protobuf;

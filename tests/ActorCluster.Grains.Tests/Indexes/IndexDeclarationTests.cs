@@ -3,6 +3,7 @@ using ActorCluster.Grains.Features.Indexes;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

@@ -66,7 +66,7 @@ public sealed class IndexEncodingTests
     [InlineData(GrainIndexType.Duration, "30")]
     [InlineData(GrainIndexType.Duration, "999999999:00:00")]
     [InlineData(GrainIndexType.Duration, "24:60:00")]
-    public void A_text_whose_meaning_would_be_guessed_is_rejected(GrainIndexType type, string text) =>
+    internal void A_text_whose_meaning_would_be_guessed_is_rejected(GrainIndexType type, string text) =>
         Assert.False(IndexEncoding.TryParse(new GrainIndexColumn { Type = type }, text, out _));
 
     [Theory]

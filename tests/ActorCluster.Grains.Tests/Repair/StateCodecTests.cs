@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 

@@ -1,7 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Tests.Actors;
@@ -38,7 +37,7 @@ sealed class LaggingGroup(List<Entry> log, PartitionStateMachine machine) : IRep
         return result;
     }
 
-    public Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct)
+    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct)
     {
         if (!Leads) return Task.FromResult(new ProposalResult(ProposalOutcome.NotExecuted, 0, 0, null, ErrorCode.NotLeader, NodeUid.None, ""));
         log.Add(new Entry { Index = (ulong)log.Count + 1, Term = Term, Kind = EntryKind.Command, Payload = command });

@@ -1,7 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Tests.Actors;
@@ -15,7 +14,7 @@ sealed class OnlyReplica(PartitionStateMachine machine) : IReplicaGroup
 
     public GroupStatus Status => new StillReplica(Id).Status with { Role = Role, LeaderReady = Role == RaftRole.Leader };
 
-    public Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct)
+    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct)
     {
         var entry = new Entry { Index = machine.AppliedIndex + 1, Term = 1, Kind = EntryKind.Command, Payload = command };
         return Task.FromResult(

@@ -2,7 +2,6 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Proto;
 
 namespace ActorCluster.Keyspace.Tests.Actors;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;

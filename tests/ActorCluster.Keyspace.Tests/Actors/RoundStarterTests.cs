@@ -1,5 +1,5 @@
 using ActorCluster.Keyspace.Batching;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Keyspace.Tests.Actors;
 

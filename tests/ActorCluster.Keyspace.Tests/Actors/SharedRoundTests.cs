@@ -4,7 +4,6 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
-using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Tests.Actors;
@@ -109,7 +108,7 @@ public sealed class SharedRoundTests
             return rounds;
         });
 
-        public Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct) => Later(() =>
+        public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct) => Later(() =>
         {
             var entry = new Entry { Index = machine.AppliedIndex + 1, Term = Term, Payload = command };
             return new ProposalResult(ProposalOutcome.Committed, entry.Index, Term, machine.Apply(entry), ErrorCode.None, Self, "");

@@ -1,5 +1,3 @@
-using ActorCluster.Membership.Actors;
-
 namespace ActorCluster.Membership.Tests;
 
 public sealed class QuietClusterTests

@@ -17,7 +17,7 @@ public class RemovedNodeTests
         var uid = second.Membership.Uid;
         await second.KillAsync();
         var removal = new CoordinatorCommand { ClusterId = first.Membership.ClusterId, Remove = new() { Uid = uid.Value, Incarnation = 1 } };
-        await first.Membership.Coordinator!.ProposeAsync(removal.ToByteString(), Soon);
+        await first.Membership.Coordinator!.ReplicateAsync(removal.ToByteString(), Soon);
         await first.TableAsync(table => table.Find(uid) is { State: MemberState.Removed });
         fixture.Wipe(1);
 

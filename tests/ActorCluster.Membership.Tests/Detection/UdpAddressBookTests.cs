@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorCluster.Membership.Actors;
 
 namespace ActorCluster.Membership.Tests;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Membership;
 using Google.Protobuf;
 using static ActorCluster.Membership.Tests.Build;

@@ -1,4 +1,3 @@
-using ActorCluster.Membership.Actors;
 using static ActorCluster.Membership.Tests.Build;
 
 namespace ActorCluster.Membership.Tests;

@@ -1,4 +1,3 @@
-using ActorCluster.Grains;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Features.Statistics;
 using ActorCluster.Grains.Storage;

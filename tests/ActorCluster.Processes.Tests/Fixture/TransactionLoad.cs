@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Simulation.Histories;
+using ActorCluster.Testing.Transactions;
 using Amazon.DynamoDBv2;
 using Amazon.DynamoDBv2.Model;
 using Amazon.Runtime;

@@ -33,9 +33,7 @@ sealed class JObjectConverter : JsonConverter<JObject>
 
 sealed class NewtonsoftDocument : CorrectProgram
 {
-#if !BEFORE_0_6
     public override void Configure(IServiceCollection services, bool isRestarted) => GrainJson.Register(new JObjectConverter());
-#endif
 
     public override async Task RunAsync(Run run)
     {

@@ -28,10 +28,8 @@ public sealed class CalendarGrain : Grain<CalendarState>, ICalendar
 
 sealed class NodaTimeZones : CorrectProgram
 {
-#if !BEFORE_0_6
     public override void Configure(IServiceCollection services, bool isRestarted) =>
         GrainJson.Register(NodaConverters.CreateDateTimeZoneConverter(DateTimeZoneProviders.Tzdb));
-#endif
 
     public override async Task RunAsync(Run run)
     {

@@ -1,5 +1,4 @@
 using ActorCluster.Protocol;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
 
 namespace ActorCluster.Raft.Tests.Actors;
@@ -26,7 +25,7 @@ public sealed class DiskFullTests
         foreach (var disk in disks) disk.IsShortOfSpace = disk.IsNearlyOutOfSpace = true;
 
         var leader = await cluster.LeaderAsync();
-        var refused = await leader.Replica.ProposeAsync(Google.Protobuf.ByteString.CopyFromUtf8("refused"), TestCluster.Soon());
+        var refused = await leader.Replica.ReplicateAsync(Google.Protobuf.ByteString.CopyFromUtf8("refused"), TestCluster.Soon());
         Assert.Equal((ProposalOutcome.NotExecuted, ErrorCode.Overloaded), (refused.Outcome, refused.Error));
         Assert.Contains("disk", refused.Message, StringComparison.Ordinal);
         Assert.Equal(["before"], await leader.ReadAsync());

@@ -1,5 +1,4 @@
 using ActorCluster.Protocol.Raft;
-using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
 using Google.Protobuf;
 
@@ -49,7 +48,7 @@ public sealed class FullLogTests
             TestCluster.Soon());
         await busy.Task.WaitAsync(TestCluster.Soon());
         var word = ByteString.CopyFromUtf8(new string('x', size));
-        var burst = Enumerable.Range(0, 50).Select(_ => node.Replica.ProposeAsync(word, TestCluster.Soon())).ToArray();
+        var burst = Enumerable.Range(0, 50).Select(_ => node.Replica.ReplicateAsync(word, TestCluster.Soon())).ToArray();
         goOn.Set();
 
         Assert.True((await read).Value);

@@ -69,7 +69,7 @@ public sealed class LargeStateTests
         while (count > 0)
         {
             var leader = await cluster.LeaderAsync();
-            var results = await Task.WhenAll(Enumerable.Range(0, Math.Min(count, 1000)).Select(_ => leader.Replica.ProposeAsync(word, ct)));
+            var results = await Task.WhenAll(Enumerable.Range(0, Math.Min(count, 1000)).Select(_ => leader.Replica.ReplicateAsync(word, ct)));
             count -= results.Count(result => result.Outcome == ProposalOutcome.Committed);
             ct.ThrowIfCancellationRequested();
         }

@@ -39,7 +39,7 @@ public sealed class LeaseReadTests
             {
                 using var lease = replica.TryBeginLeaseRead();
                 if (lease is null) return false;
-                write = replica.ProposeAsync(ByteString.CopyFromUtf8($"{written}"), TestCluster.Soon());
+                write = replica.ReplicateAsync(ByteString.CopyFromUtf8($"{written}"), TestCluster.Soon());
                 Assert.False(SpinWait.SpinUntil(() => machine.Words.Count != written, millisecondsTimeout: 5));
                 return true;
             }

@@ -2,7 +2,7 @@ using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft.Actors;
-using ActorCluster.Raft.Actors.Replicas;
+using ActorCluster.Raft.Replicas;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Raft.Tests.Snapshots;
 using Google.Protobuf;

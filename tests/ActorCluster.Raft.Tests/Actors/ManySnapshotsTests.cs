@@ -47,7 +47,7 @@ public sealed class ManySnapshotsTests : INodeDirectory
     static async Task WriteAsync(IReplicaGroup group)
     {
         var ct = TestCluster.Soon();
-        while ((await group.ProposeAsync(ByteString.CopyFromUtf8("x"), ct)).Outcome != ProposalOutcome.Committed) await Task.Delay(10, ct);
+        while ((await group.ReplicateAsync(ByteString.CopyFromUtf8("x"), ct)).Outcome != ProposalOutcome.Committed) await Task.Delay(10, ct);
     }
 
     /// <summary>A snapshot store that blocks saves until the test releases it.</summary>

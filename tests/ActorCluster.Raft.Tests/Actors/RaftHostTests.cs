@@ -56,7 +56,7 @@ public sealed class RaftHostTests
         await using var cluster = new TestCluster(1);
         var node = await cluster.StartNodeAsync(1);
         await cluster.LeaderAsync();
-        var result = await node.Replica.ProposeAsync(Word("alpha"), TestCluster.Soon());
+        var result = await node.Replica.ReplicateAsync(Word("alpha"), TestCluster.Soon());
         Assert.Equal(ProposalOutcome.Committed, result.Outcome);
         Assert.Equal(1, result.Value);
 
@@ -97,7 +97,7 @@ public sealed class RaftHostTests
         var follower = cluster.Nodes.First(n => n != leader);
         await follower.WhenAsync(s => s.Leader == leader.Uid);
 
-        var result = await follower.Replica.ProposeAsync(Word("alpha"), TestCluster.Soon());
+        var result = await follower.Replica.ReplicateAsync(Word("alpha"), TestCluster.Soon());
 
         Assert.Equal((ProposalOutcome.NotExecuted, ErrorCode.NotLeader, leader.Uid), (result.Outcome, result.Error, result.Leader));
     }
@@ -160,7 +160,7 @@ public sealed class RaftHostTests
         await using var cluster = await TestCluster.StartAsync(3);
         var leader = await cluster.LeaderAsync();
         await cluster.WriteAsync("first");
-        var underWay = Enumerable.Range(0, 200).Select(i => leader.Replica.ProposeAsync(Word($"w{i}"), TestCluster.Soon())).ToArray();
+        var underWay = Enumerable.Range(0, 200).Select(i => leader.Replica.ReplicateAsync(Word($"w{i}"), TestCluster.Soon())).ToArray();
 
         await leader.StopAsync();
         var results = await Task.WhenAll(underWay);
@@ -222,7 +222,7 @@ public sealed class RaftHostTests
         var node = await cluster.LeaderAsync();
         await node.StopAsync();
 
-        var proposal = await node.Replica.ProposeAsync(Word("late"), TestCluster.Soon());
+        var proposal = await node.Replica.ReplicateAsync(Word("late"), TestCluster.Soon());
         var read = await node.Replica.ReadAsync(m => m.AppliedIndex, TestCluster.Soon());
 
         Assert.Equal((ProposalOutcome.NotExecuted, ErrorCode.NodeStopping), (proposal.Outcome, proposal.Error));
@@ -236,7 +236,7 @@ public sealed class RaftHostTests
         var leader = await cluster.LeaderAsync();
         foreach (var other in cluster.Nodes.Where(n => n != leader).ToList()) await other.KillAsync();
 
-        var result = await leader.Replica.ProposeAsync(Word("lonely"), TestCluster.Soon());
+        var result = await leader.Replica.ReplicateAsync(Word("lonely"), TestCluster.Soon());
 
         Assert.NotEqual(ProposalOutcome.Committed, result.Outcome);
         Assert.Contains(result.Error, new[] { ErrorCode.NoQuorum, ErrorCode.NotLeader });
@@ -252,7 +252,7 @@ public sealed class RaftHostTests
         using var deadline = new CancellationTokenSource();
         await deadline.CancelAsync();
 
-        var result = await leader.Replica.ProposeAsync(Word("late"), deadline.Token);
+        var result = await leader.Replica.ReplicateAsync(Word("late"), deadline.Token);
 
         Assert.Equal(ErrorCode.DeadlineExceeded, result.Error);
         Assert.NotEqual(ProposalOutcome.Committed, result.Outcome);
@@ -269,7 +269,7 @@ public sealed class RaftHostTests
         _ = node.Host.Failed.ContinueWith(t => events.TrySetResult(t.Exception!.GetBaseException()), TaskScheduler.Default);
 
         log!.Fail();
-        var result = await node.Replica.ProposeAsync(Word("lost"), TestCluster.Soon());
+        var result = await node.Replica.ReplicateAsync(Word("lost"), TestCluster.Soon());
 
         Assert.NotEqual(ProposalOutcome.Committed, result.Outcome);
         Assert.Equal("the disk is gone", (await events.Task.WaitAsync(TestCluster.Soon())).Message);

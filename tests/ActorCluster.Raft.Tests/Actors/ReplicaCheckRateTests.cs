@@ -43,10 +43,10 @@ public sealed class ReplicaCheckRateTests
 
         await UntilAsync(() =>
         {
-            if (slow.Replica.Status.Role == RaftRole.Leader) slow.Post(new HandOver(NodeUid.None, new TaskCompletionSource()));
+            if (slow.Replica.Status.Role == RaftRole.Leader) slow.Post(new HandoverRequest(NodeUid.None, new TaskCompletionSource()));
             return cluster.Log.Lines.Any(line => line.Contains("is incomplete", StringComparison.Ordinal));
         });
-        if (changesLeader) (await cluster.LeaderAsync()).Post(new HandOver(NodeUid.None, new TaskCompletionSource()));
+        if (changesLeader) (await cluster.LeaderAsync()).Post(new HandoverRequest(NodeUid.None, new TaskCompletionSource()));
         Assert.NotEqual(TimeSpan.Zero, slow.Host.OldestUnchecked);
         mayHash.Set();
 

@@ -81,7 +81,7 @@ public sealed class ReplicaCheckTests
         var ct = TestCluster.Soon();
         for (var i = 0; first.Replica.Status.Divergence is not null; i++)
         {
-            if (await cluster.LeaderAsync() == first) first.Post(new HandOver(NodeUid.None, new TaskCompletionSource()));
+            if (await cluster.LeaderAsync() == first) first.Post(new HandoverRequest(NodeUid.None, new TaskCompletionSource()));
             await cluster.WriteAsync($"more-{i}");
             await Task.Delay(TimeSpan.FromMilliseconds(20), TimeProvider.System, ct);
         }
@@ -102,7 +102,7 @@ public sealed class ReplicaCheckTests
         var leader = await cluster.LeaderAsync();
         Volatile.Write(ref flawed, leader.Uid.Value);
         var found = leader.NextAsync<ReplicaDiverged>();
-        await leader.Replica.ProposeAsync(Google.Protobuf.ByteString.CopyFromUtf8("bad"), TestCluster.Soon());
+        await leader.Replica.ReplicateAsync(Google.Protobuf.ByteString.CopyFromUtf8("bad"), TestCluster.Soon());
 
         var finding = (await found).Finding;
         Assert.Equal([new NodeUid(Volatile.Read(ref flawed))], finding.OddOnes);
@@ -157,7 +157,7 @@ public sealed class ReplicaCheckTests
         {
             var leader = await cluster.LeaderAsync();
             if (leader != flawed) return leader;
-            flawed.Post(new HandOver(NodeUid.None, new TaskCompletionSource()));
+            flawed.Post(new HandoverRequest(NodeUid.None, new TaskCompletionSource()));
             await flawed.WhenAsync(s => s.Role != RaftRole.Leader);
         }
     }

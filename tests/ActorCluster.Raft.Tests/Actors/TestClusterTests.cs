@@ -15,7 +15,7 @@ public sealed class TestClusterTests
         var write = cluster.WriteAsync("one");
 
         // The leader loses its quorum and abandons both proposals at the same tick.
-        var probe = await leader.Replica.ProposeAsync(ByteString.CopyFromUtf8("probe"), TestCluster.Soon());
+        var probe = await leader.Replica.ReplicateAsync(ByteString.CopyFromUtf8("probe"), TestCluster.Soon());
         Assert.NotEqual(ProposalOutcome.Committed, probe.Outcome);
         cluster.EndSilence();
 

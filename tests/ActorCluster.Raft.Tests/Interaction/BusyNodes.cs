@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
-using ActorCluster.Raft.Actors.Replicas;
 using ActorCluster.Raft.Core;
+using ActorCluster.Raft.Replicas;
 using ActorCluster.Raft.Storage;
 
 namespace ActorCluster.Raft.Tests.Interaction;

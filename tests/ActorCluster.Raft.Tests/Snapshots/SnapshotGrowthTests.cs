@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft.Actors;
-using ActorCluster.Raft.Actors.Replicas;
+using ActorCluster.Raft.Replicas;
 using Google.Protobuf;
 
 namespace ActorCluster.Raft.Tests.Snapshots;

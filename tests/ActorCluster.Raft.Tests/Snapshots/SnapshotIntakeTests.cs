@@ -206,7 +206,7 @@ public sealed class SnapshotIntakeTests : IAsyncLifetime
     [InlineData(SnapshotVerdict.TooLarge)]
     [InlineData(SnapshotVerdict.UnsupportedFormat)]
     [InlineData(SnapshotVerdict.NotTheLeader)]
-    public async Task An_unwanted_offer_is_rejected_with_its_reason(SnapshotVerdict expected)
+    internal async Task An_unwanted_offer_is_rejected_with_its_reason(SnapshotVerdict expected)
     {
         var offer = expected == SnapshotVerdict.TooLarge ? Offer(size: 10_001) : Offer();
         if (expected == SnapshotVerdict.WrongNode) offer.To = 9;

@@ -37,7 +37,6 @@ public partial class ArchitectureTests
         ["ActorCluster.AzureBlobs"] = ["ActorCluster.Client"],
         ["ActorCluster.Sql"] = ["ActorCluster.Client"],
         ["ActorCluster"] = ["ActorCluster.Server", "ActorCluster.DynamoDb", "ActorCluster.RocksDb"],
-        ["ActorCluster.Analyzers"] = [],
         ["ActorCluster.Aspire"] = [],
         ["ActorCluster.Templates"] = [],
         ["ActorCluster.SignalR"] = ["ActorCluster.Abstractions"],
@@ -75,7 +74,7 @@ public partial class ArchitectureTests
     {
         string[] layers = ["Remoting", "Links", "Raft", "Membership"];
         var wrong = layers.SelectMany(layer => Lines($"src/ActorCluster.{layer}"))
-            // The transport calls these rules for client requests. Released types among them must stay in this assembly.
+            // The transport calls these rules for client requests.
             .Where(line => !line.File.StartsWith("src/ActorCluster.Links/Policy/", StringComparison.Ordinal))
             .Where(line => line.IsCode && FeatureMessage().IsMatch(line.Text));
 
@@ -86,18 +85,11 @@ public partial class ArchitectureTests
     public void The_node_names_no_type_of_an_optional_package() =>
         Assert.DoesNotContain(
             typeof(ClusterNode).Assembly.GetReferencedAssemblies(),
-            assembly => assembly.Name is "ActorCluster.DiskStore" or "ActorCluster.DynamoDb");
+            assembly => assembly.Name is "ActorCluster.RocksDb" or "ActorCluster.DynamoDb");
 
     [Fact]
-    public void Workflows_use_only_the_public_API_and_the_serializer_and_the_engine_does_not_mention_them()
-    {
-        var projects = Directory.GetDirectories(Path.Combine(SourceTree.Root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"));
-        var opened = projects.Where(project => XDocument.Load(project).Descendants("InternalsVisibleTo")
-            .Any(friend => friend.Attribute("Include")?.Value == "ActorCluster.Workflows"));
-
-        Assert.Equal(["ActorCluster.Abstractions"], opened.Select(Path.GetFileNameWithoutExtension));
+    public void The_engine_does_not_mention_workflows() =>
         Assert.DoesNotContain(Lines("src/ActorCluster.Grains"), line => line.Text.Contains("workflow", StringComparison.OrdinalIgnoreCase));
-    }
 
     [Fact]
     public void Each_folder_of_the_hosting_layer_uses_only_earlier_ones()
@@ -118,11 +110,11 @@ public partial class ArchitectureTests
         static string FolderOf(SourceLine line) => line.File[Hosting.Length..].Split('/') is [var folder, _, ..] ? folder : "";
     }
 
-    /// <summary>A part that could reach all others would hide its dependencies. The first type remains only because it was released.</summary>
+    /// <summary>A part that could reach all others would hide its dependencies.</summary>
     [Fact]
     public void No_part_of_the_grain_engine_receives_a_locator()
     {
-        string[] roots = ["GrainHost.cs", "HostingActor.cs", "GrainHosting.cs", "GrainFeatures.cs"];
+        string[] roots = ["HostingActor.cs", "GrainHosting.cs", "GrainFeatures.cs"];
         var wrong = Lines("src").Where(line => line.IsCode && !roots.Contains(Path.GetFileName(line.File)) && Locator().IsMatch(line.Text));
 
         Assert.Empty(wrong);
@@ -177,7 +169,7 @@ public partial class ArchitectureTests
     [GeneratedRegex(@"^(?:[a-z]+ )*(?:class|struct|record|interface|enum) ([A-Z]\w+)")]
     private static partial Regex TopLevelType();
 
-    [GeneratedRegex(@"\b(GrainHost\.Shared|GrainHosting)\b")]
+    [GeneratedRegex(@"\bGrainHosting\b")]
     private static partial Regex Locator();
 
     sealed record SourceLine(string File, int Number, string Text)

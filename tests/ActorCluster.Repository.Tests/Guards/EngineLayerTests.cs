@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace ActorCluster.Repository.Tests.Guards;
 
 /// <summary>
-/// Checks that the folders of the grain engine have no dependency cycle. Released namespaces do not follow the folders, so the test resolves each
+/// Checks that the folders of the grain engine have no dependency cycle. The namespaces of public types do not follow the folders, so the test resolves each
 /// name with the compiler.
 /// </summary>
 public sealed class EngineLayerTests

@@ -3,6 +3,7 @@ using ActorCluster.Access;
 using ActorCluster.Calls;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Leases;

@@ -1,4 +1,4 @@
-using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Simulation.Grains;

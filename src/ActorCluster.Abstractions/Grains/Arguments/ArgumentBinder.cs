@@ -103,7 +103,7 @@ sealed class ArgumentBinder
         foreach (var parameter in _method.Parameters.Where(p => p.IsOmittedWhenZero && !p.IsAdded)) _named.TryAdd(parameter, parameter.Zero);
     }
 
-    /// <summary>Release 982f35f does not say which arguments have their default values, so only null can be ignored.</summary>
+    /// <summary>A message that release 0.2.0 has stored does not say which arguments have their defaults, so only null can be ignored.</summary>
     bool IsIgnorable(JsonElement value) => !_isHandWritten && value.ValueKind == JsonValueKind.Null;
 
     void AddUnknown(string name, bool isDefault)

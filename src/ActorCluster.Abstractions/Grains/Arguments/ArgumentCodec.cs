@@ -66,7 +66,7 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
             var arguments = ArgumentBinder.Bind(method, root, isHandWritten: true);
             var message = Create(arguments, json);
             if (isStrict) arguments.CheckComplete();
-            // An idempotency key requires equal bytes on each attempt, and a node of release 982f35f forwards the body unchanged.
+            // An idempotency key requires equal bytes on each attempt, and the replies that release 0.2.0 has stored hash the unchanged body.
             return (message, IsValidUnchanged(root) ? Sign(json, message) : Write(message));
         }
         catch (Exception e) when (e is InvalidOperationException or NotSupportedException or ArgumentException or NotDeployedException)
@@ -134,7 +134,7 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
         }
     }
 
-    /// <summary>Returns whether hand-written JSON has the same meaning without binding, which a node of release 982f35f does not do.</summary>
+    /// <summary>Returns whether hand-written JSON has the same meaning without binding.</summary>
     bool IsValidUnchanged(JsonElement json)
     {
         if (json.ValueKind == JsonValueKind.Undefined || method.Parameters.Count == 0) return false;

@@ -10,14 +10,13 @@ namespace ActorCluster;
 /// default value: <c>vsku,count,note?</c>.
 /// </summary>
 /// <remarks>
-/// Release 982f35f sends no bytes for no parameters, a bare JSON value for one, and a JSON object for several, and it stores only those bytes
-/// for sends and reminders. Trailing whitespace is the only addition that its nodes ignore in all three forms, so the signature follows the
-/// arguments as whitespace: a marker, then two bits per character. Without parameters that is a tab and eight more bytes, which protobuf
-/// skips as an unknown fixed64 field.
+/// The arguments are no bytes for no parameters, a bare JSON value for one, and a JSON object for several. The sends and reminders that release
+/// 0.2.0 has stored contain nothing else. Trailing whitespace changes none of these forms, so the signature follows the arguments as whitespace:
+/// a marker, then two bits per character. Without parameters that is a tab and eight more bytes, which protobuf skips as an unknown fixed64 field.
 /// </remarks>
 sealed record CallSignature(bool ExpectsValue, string Parameters)
 {
-    /// <summary>Precedes arguments that a node of release 982f35f must reject. Neither JSON nor a protobuf message can start with it.</summary>
+    /// <summary>Precedes arguments that must not be read without their signature. Neither JSON nor a protobuf message can start with it.</summary>
     public const byte Guard = (byte)'?';
 
     const int SymbolsPerByte = 4;
@@ -54,9 +53,9 @@ sealed record CallSignature(bool ExpectsValue, string Parameters)
     }
 
     /// <summary>
-    /// Moves the signature of a call with an idempotency key to a field of its own. Nodes hash the message to recognize a retry, and a caller of
-    /// release 982f35f, which sends no signature, can make another attempt of the same call. The base interface of an upcast moves for
-    /// the same reason, because a caller of release 0.6.0 does not name it.
+    /// Moves the signature of a call with an idempotency key to a field of its own. Nodes hash the message to recognize a retry, and the
+    /// replies that release 0.2.0 has stored hash no signature. The base interface of an upcast moves for the same reason, because the hashes of
+    /// release 0.6.0 lack it.
     /// </summary>
     public static void Detach(GrainCall call)
     {

@@ -4,8 +4,8 @@ namespace ActorCluster;
 
 /// <summary>
 /// Names the call of a method that a redeclaration hides: <c>/Shop.IRetail@.Shop.IBoth/Price</c> is <c>IRetail.Price</c> on a reference to
-/// <c>IBoth</c>. Only the namespace differs from the name of the redeclaration. A node of release 0.6.0 ignores namespaces, so it still serves the
-/// call, and sends and reminders keep the interface because they store the name.
+/// <c>IBoth</c>. Only the namespace differs from the name of the redeclaration. Sends and reminders keep the interface, because they store the
+/// name.
 /// </summary>
 static class UpcastNames
 {

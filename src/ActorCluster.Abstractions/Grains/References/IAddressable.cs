@@ -17,7 +17,6 @@ interface IAddressable
         IAddressable { Kind.Length: > 0 } address => address,
         IAddressable => throw new NotSupportedException("A grain has no identity in its constructor. Use it in OnActivateAsync or in a method."),
         _ => throw new NotSupportedException(
-            $"{grain.GetType().Name} has no grain identity. If it is a mock, pass the key to the code under test, or use GrainTest. "
-            + "If it is a reference that an earlier release has generated, rebuild the project of its interface."),
+            $"{grain.GetType().Name} has no grain identity. If it is a mock, pass the key to the code under test, or use GrainTest."),
     };
 }

@@ -1,16 +1,16 @@
-using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>
 /// The built-in kind <c>topic</c>. It accepts events, retains the most recent ones, and sends each event to all subscribed grains. Its identity is
 /// the topic's name.
 /// Invariant: each event is sent to all subscribers before the next one, so every subscriber receives the events in order.
 /// </summary>
-public sealed class TopicGrain : ReplicatedGrain<TopicState>
+sealed class TopicGrain : ReplicatedGrain<TopicState>
 {
     /// <summary>The name under which the kind is registered.</summary>
     public const string KindName = "topic";

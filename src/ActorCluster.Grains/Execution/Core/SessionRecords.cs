@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Grains.Execution;
 

@@ -1,6 +1,6 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol.Deployments;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Grains.Features.Applications;
 

@@ -2,6 +2,7 @@ using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Links;
 using ActorCluster.Membership;
@@ -9,7 +10,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Grains.Features.Applications;

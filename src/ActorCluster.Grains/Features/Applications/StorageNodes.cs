@@ -1,11 +1,11 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Grains.Features.Applications;

@@ -1,7 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

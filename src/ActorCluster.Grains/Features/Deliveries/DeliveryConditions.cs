@@ -1,7 +1,7 @@
 using System.Globalization;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Grains.Features.Deliveries;
 

@@ -1,9 +1,9 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 using Proto;
 
 namespace ActorCluster.Grains.Features.Deployments;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Grains.Execution;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using Microsoft.Extensions.Logging;

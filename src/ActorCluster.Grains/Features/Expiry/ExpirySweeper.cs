@@ -2,7 +2,7 @@ using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Storage;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.Logging;
 

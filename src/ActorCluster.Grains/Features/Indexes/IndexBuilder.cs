@@ -1,7 +1,6 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

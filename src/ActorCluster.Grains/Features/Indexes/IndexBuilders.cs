@@ -1,7 +1,8 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
-using ActorCluster.Keyspace.Actors;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Keyspace;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Grains.Features.Indexes;
 

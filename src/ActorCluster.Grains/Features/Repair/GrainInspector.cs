@@ -1,7 +1,8 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Features.Expiry;
 using ActorCluster.Grains.Hosting;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Figures;

@@ -1,5 +1,6 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Links;

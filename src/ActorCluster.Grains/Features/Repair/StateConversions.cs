@@ -1,6 +1,7 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;

@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Figures;

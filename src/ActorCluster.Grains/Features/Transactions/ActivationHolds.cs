@@ -2,6 +2,7 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

@@ -2,7 +2,6 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

@@ -2,7 +2,6 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

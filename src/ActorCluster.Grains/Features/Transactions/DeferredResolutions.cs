@@ -1,4 +1,4 @@
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Features.Transactions;

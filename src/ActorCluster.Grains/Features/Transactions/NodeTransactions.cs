@@ -4,7 +4,7 @@ using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;

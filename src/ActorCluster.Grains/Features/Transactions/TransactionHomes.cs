@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 

@@ -6,7 +6,6 @@ using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

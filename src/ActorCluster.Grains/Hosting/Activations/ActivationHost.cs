@@ -1,5 +1,7 @@
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 

@@ -1,5 +1,5 @@
 using ActorCluster.Protocol;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Grains.Hosting;
 

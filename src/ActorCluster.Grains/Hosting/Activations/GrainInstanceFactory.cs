@@ -4,10 +4,11 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
-using Failure = ActorCluster.Protocol.Failure;
 using Proto;
+using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Grains.Hosting;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using Proto;
 
 namespace ActorCluster.Grains.Hosting;

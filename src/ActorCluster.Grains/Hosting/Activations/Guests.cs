@@ -1,6 +1,7 @@
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Execution;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using Proto;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Grains.Execution;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Keyspace;
 using Proto;
 
 namespace ActorCluster.Grains.Hosting;

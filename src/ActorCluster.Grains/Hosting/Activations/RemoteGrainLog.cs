@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Links;
 using ActorCluster.Protocol;

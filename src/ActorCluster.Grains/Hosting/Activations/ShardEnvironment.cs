@@ -1,7 +1,9 @@
 using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using Google.Protobuf;
 

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;

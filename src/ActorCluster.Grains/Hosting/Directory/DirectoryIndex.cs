@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Model;
 using Proto;
 
 namespace ActorCluster.Grains.Hosting;

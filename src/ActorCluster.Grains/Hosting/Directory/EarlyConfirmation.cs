@@ -1,7 +1,6 @@
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 

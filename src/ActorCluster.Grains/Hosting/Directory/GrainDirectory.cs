@@ -2,7 +2,6 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;

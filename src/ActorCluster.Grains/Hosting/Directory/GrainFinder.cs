@@ -7,6 +7,7 @@ using ActorCluster.Protocol.Links;
 using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
+using Activation = ActorCluster.Grains.Model.Activation;
 
 namespace ActorCluster.Grains.Hosting;
 

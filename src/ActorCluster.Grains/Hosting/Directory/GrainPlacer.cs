@@ -1,4 +1,6 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;

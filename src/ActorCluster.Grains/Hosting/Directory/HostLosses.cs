@@ -5,7 +5,7 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Actors;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Grains.Hosting;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 
 namespace ActorCluster.Grains.Hosting;
 

@@ -1,7 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

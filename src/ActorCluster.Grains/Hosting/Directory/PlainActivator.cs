@@ -1,8 +1,10 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using Proto;
 using Proto.Cluster;
+using Activation = ActorCluster.Grains.Model.Activation;
 
 namespace ActorCluster.Grains.Hosting;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Proto;
 

@@ -2,7 +2,6 @@ using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;

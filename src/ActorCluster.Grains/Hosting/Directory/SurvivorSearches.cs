@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

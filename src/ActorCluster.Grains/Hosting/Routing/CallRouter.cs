@@ -5,7 +5,6 @@ using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -13,6 +12,7 @@ using Google.Protobuf;
 using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
+using Activation = ActorCluster.Grains.Model.Activation;
 
 namespace ActorCluster.Grains.Hosting;
 
@@ -202,7 +202,7 @@ sealed class CallRouter(
         attempt.ResumesElsewhere = !isRemote && call.Transaction is null && node.Scheduler.HasThreads;
     }
 
-    /// <summary>Adds what an earlier attempt of a delivery has told a leader that its sender no longer has.</summary>
+    /// <summary>Adds what an earlier attempt of a delivery has reported to a leader, and its sender no longer has.</summary>
     static void AddStoredLateCalls(CallGrain request, PartitionReplica replica)
     {
         foreach (var call in request.Call.Followers.Prepend(request.Call))

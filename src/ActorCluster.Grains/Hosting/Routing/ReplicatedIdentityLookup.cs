@@ -1,6 +1,6 @@
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -21,6 +21,7 @@ public sealed class GrainActivationException(ClusterIdentity identity, Failure f
     /// <summary>Gets the failure. Its outcome is <c>NotExecuted</c>.</summary>
     public Failure Failure { get; } = failure;
 
+    /// <inheritdoc/>
     public override string Message => Failure.Message;
 }
 
@@ -29,8 +30,7 @@ public sealed class GrainActivationException(ClusterIdentity identity, Failure f
 /// Results are cached in the <see cref="IdentityTable"/>, and are invalidated when their member leaves or becomes Unreachable. This class is
 /// thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicatedIdentityLookup : IIdentityLookup
+sealed class ReplicatedIdentityLookup : IIdentityLookup
 {
     readonly Lock _gate = new();
     readonly KeyspaceState _state;

@@ -1,11 +1,9 @@
-using ActorCluster.Grains.Model;
 using ActorCluster.Raft;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>The lifecycle state of an activation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ActivationState
+enum ActivationState
 {
     /// <summary>The activation's state is being read.</summary>
     Activating,
@@ -18,8 +16,7 @@ public enum ActivationState
 }
 
 /// <summary>One activation of an identity on this node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Activation(string kind, string identity, uint partition, Epoch epoch, long nowMs)
+sealed class Activation(string kind, string identity, uint partition, Epoch epoch, long nowMs)
 {
     public string Kind => kind;
 
@@ -101,8 +98,7 @@ public sealed class Activation(string kind, string identity, uint partition, Epo
 /// epoch than all earlier ones. The class is pure: time is an input, in monotonic milliseconds.
 /// </summary>
 /// <param name="capacity">The maximum number of activations on this node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ActivationTable(int capacity)
+sealed class ActivationTable(int capacity)
 {
     readonly Dictionary<(string Kind, string Identity), Activation> _activations = [];
     readonly SortedDictionary<uint, Lead> _leads = [];

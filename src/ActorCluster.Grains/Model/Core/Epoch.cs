@@ -46,6 +46,7 @@ public readonly record struct Epoch(uint Generation, ulong Term, ulong Activatio
     /// <summary>Returns whether the left epoch is newer than or equal to the right one.</summary>
     public static bool operator >=(Epoch left, Epoch right) => left.CompareTo(right) >= 0;
 
+    /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Generation}.{Term}.{Activation}");
 
     /// <summary>Parses the text form <c>{generation}.{term}.{activation}</c>. Returns false if the text is malformed.</summary>

@@ -1,13 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>
 /// The id of an activation's PID, in the form <c>{kind}/{identity}@{epoch}</c>. The kind contains no '/'. The identity may contain any character,
 /// including '/' and '@'. The epoch follows the last '@'.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrainAddress(string Kind, string Identity, Epoch Epoch)
+sealed record GrainAddress(string Kind, string Identity, Epoch Epoch)
 {
     /// <summary>Gets the id of the PID.</summary>
     public string Id => $"{Kind}/{Identity}@{Epoch}";

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

@@ -2,7 +2,7 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
-using static ActorCluster.Grains.GrainStatePart;
+using static ActorCluster.Grains.Storage.GrainStatePart;
 
 namespace ActorCluster.Grains.Storage;
 

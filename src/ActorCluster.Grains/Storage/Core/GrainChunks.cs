@@ -4,7 +4,7 @@ using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
-using static ActorCluster.Grains.GrainStatePart;
+using static ActorCluster.Grains.Storage.GrainStatePart;
 
 namespace ActorCluster.Grains.Storage;
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -10,7 +9,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// The part of a partition's state machine that holds its replicated grains. One command is one turn. It carries the new state, the reply, the
@@ -18,8 +17,7 @@ namespace ActorCluster.Grains;
 /// commit atomically.
 /// Invariants: a grain's epoch never decreases, and a turn is applied only to the exact state that it was computed from.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrainStatePart : IPartitionPart, IArchivedPart
+sealed class GrainStatePart : IPartitionPart, IArchivedPart
 {
     readonly CommittedCollections _published = new();
     volatile GrainStore _store;

@@ -1,15 +1,13 @@
 using ActorCluster.Grains.Model;
-using ActorCluster.Grains.Storage;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>The applied state of a replicated grain.</summary>
 /// <param name="State">The serialized state. It is empty until a turn first changes it.</param>
 /// <param name="Epoch">The epoch of the activation that wrote the state.</param>
 /// <param name="Version">The log index of the last change, or 0 before the first change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong Version)
+readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong Version)
 {
     /// <summary>The state of a grain that has never changed.</summary>
     public static readonly StoredGrain New = new(ByteString.Empty, Epoch.None, 0);

@@ -1,5 +1,6 @@
 using ActorCluster.Grains.Actors;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Grains.Turns;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains;
@@ -45,8 +46,7 @@ public sealed class BackgroundWork
     }
 
     /// <summary>Has crashes count against this work, for a grain that starts it again in its next activation.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ICrashWatch WatchCrashes() => _watchCrashes();
+    internal ICrashWatch WatchCrashes() => _watchCrashes();
 
     /// <summary>
     /// Runs a function as a turn of this activation, and returns its result after the commit. Only such a function can use the state, collections,

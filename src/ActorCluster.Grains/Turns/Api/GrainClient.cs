@@ -38,7 +38,7 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHo
 
     /// <summary>Creates a client without outgoing filters. Applications get their client from the node instead.</summary>
     /// <param name="caller">The partition caller that executes the calls.</param>
-    public GrainClient(PartitionCaller caller) : this(caller, null)
+    internal GrainClient(PartitionCaller caller) : this(caller, null)
     {
     }
 

@@ -1,8 +1,7 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>What background work that was interrupted must do next.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CrashVerdict
+enum CrashVerdict
 {
     /// <summary>It may run.</summary>
     Run,
@@ -15,8 +14,7 @@ public enum CrashVerdict
 }
 
 /// <summary>Applies the crash policy of messages and reminders to background work that its grain resumes, until it is disposed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICrashWatch : IDisposable
+interface ICrashWatch : IDisposable
 {
     /// <summary>Decides whether the work may run again.</summary>
     /// <param name="interruptions">How often it has lost its activation, for any reason, while it ran and made no progress.</param>

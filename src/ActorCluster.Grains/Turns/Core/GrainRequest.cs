@@ -1,19 +1,17 @@
 using ActorCluster.Grains.Model;
-using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A grain call that has been parsed and validated.</summary>
 /// <param name="Message">The message, or its bytes if the handler does not take protobuf messages.</param>
 /// <param name="MessageType">The key of the handler, which is the message's full name or a method.</param>
 /// <param name="Session">The call's session, or null.</param>
 /// <param name="Hash">The request hash that a retry must match.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrainRequest(IMessage Message, string MessageType, SessionRef? Session, ulong Hash)
+sealed record GrainRequest(IMessage Message, string MessageType, SessionRef? Session, ulong Hash)
 {
     readonly object? _argument;
     readonly IMessage? _message = Message;

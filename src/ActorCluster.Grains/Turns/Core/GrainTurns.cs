@@ -1,22 +1,20 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
-using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// The pure part of an activation. It runs handlers on a copy of the applied state and returns what to propose. The actor shell
 /// (<c>ReplicatedGrainActor</c>) proposes, confirms and replies.
 /// Invariant: <see cref="Version"/> identifies exactly the state that the next turn begins from.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrainTurns
+sealed class GrainTurns
 {
     readonly ReplicatedGrain _grain;
     readonly uint _stateVersion;

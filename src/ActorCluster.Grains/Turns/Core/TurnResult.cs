@@ -1,18 +1,16 @@
 using ActorCluster.Grains.Storage;
-using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The result of a turn, before anything is committed.</summary>
 /// <param name="Failure">The reason why the turn could not run, or the handler's exception. If it is set, nothing is proposed.</param>
 /// <param name="Reply">The reply, if the turn ran and the reply is a protobuf message.</param>
 /// <param name="ReplyBytes">The serialized reply.</param>
 /// <param name="NewState">The new state, or null if the state did not change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TurnResult(Failure? Failure, IMessage? Reply, ByteString ReplyBytes, ByteString? NewState)
+sealed record TurnResult(Failure? Failure, IMessage? Reply, ByteString ReplyBytes, ByteString? NewState)
 {
     /// <summary>The type of the reply, as it is reported to the caller.</summary>
     internal string ReplyType { get; init; } = "";

@@ -3,8 +3,7 @@ namespace ActorCluster.Keyspace;
 /// <summary>
 /// The order of keys in an <see cref="OrderedStore{TKey, TValue, TOrder}"/>. Implemented by structs, so that comparisons are inlined.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKeyOrder<in TKey>
+interface IKeyOrder<in TKey>
 {
     /// <summary>
     /// Returns a negative number, zero or a positive number if <paramref name="a"/> is before, equal to or after <paramref name="b"/>.
@@ -13,15 +12,13 @@ public interface IKeyOrder<in TKey>
 }
 
 /// <summary>Orders strings by UTF-16 code unit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct TextOrder : IKeyOrder<string>
+readonly struct TextOrder : IKeyOrder<string>
 {
     public static int Compare(string a, string b) => string.CompareOrdinal(a, b);
 }
 
 /// <summary>Orders byte arrays by unsigned byte. A prefix sorts before the longer array.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct BytesOrder : IKeyOrder<byte[]>
+readonly struct BytesOrder : IKeyOrder<byte[]>
 {
     public static int Compare(byte[] a, byte[] b) => a.AsSpan().SequenceCompareTo(b);
 }

@@ -6,8 +6,7 @@ namespace ActorCluster.Keyspace;
 /// latest entry, so a key lives at least as long as the TTL that this leader gave it, under any later leader. For that reason, a new leader's first
 /// value is adopted even if it is behind: that leader has missed time, and sets deadlines by its own count.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyClock
+sealed class KeyClock
 {
     ulong _term;
     long _aheadMs;
@@ -15,7 +14,7 @@ public sealed class KeyClock
 
     /// <summary>
     /// Records that this replica leads in a term, so that its own entries do not set the clock back. The replica must have applied all entries
-    /// of earlier terms (<see cref="Actors.LeaderClock"/>).
+    /// of earlier terms (<see cref="LeaderClock"/>).
     /// </summary>
     public void Lead(ulong term) => _term = Math.Max(_term, term);
 

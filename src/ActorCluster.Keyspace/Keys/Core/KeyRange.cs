@@ -5,8 +5,7 @@ namespace ActorCluster.Keyspace;
 /// <summary>A range of keys in ordinal order.</summary>
 /// <param name="Low">The inclusive lower bound.</param>
 /// <param name="High">The exclusive upper bound, or null if unbounded.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyRange(string Low, string? High)
+readonly record struct KeyRange(string Low, string? High)
 {
     public bool IsEmpty => High is not null && string.CompareOrdinal(Low, High) >= 0;
 

@@ -9,8 +9,7 @@ namespace ActorCluster.Keyspace;
 /// <param name="position">The view's position in the change history.</param>
 /// <param name="hashes">The partition's hash range, if keys that a split moved away may still be stored.</param>
 /// <param name="leased">The keys that belong to leases, or null if none do.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyReader(KeyView entries, ulong clockMs, ulong position, HashRange? hashes = null, LeasedView? leased = null)
+sealed class KeyReader(KeyView entries, ulong clockMs, ulong position, HashRange? hashes = null, LeasedView? leased = null)
 {
     /// <summary>Reads a page.</summary>
     public KvReply Read(KvScan scan)

@@ -3,8 +3,7 @@ using ActorCluster.Keyspace.Rows;
 namespace ActorCluster.Keyspace;
 
 /// <summary>A point-in-time view of a partition's keys and values. Safe to read on any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyView
+sealed class KeyView
 {
     readonly OrderedStore<KvEntry>.View? _entries;
     readonly IRowReader? _rows;

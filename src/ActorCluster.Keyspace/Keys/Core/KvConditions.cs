@@ -5,8 +5,7 @@ using ActorCluster.Protocol.Keyspace;
 namespace ActorCluster.Keyspace;
 
 /// <summary>Evaluates a request's preconditions on the version and value of its key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KvConditions
+static class KvConditions
 {
     /// <summary>Returns the rejection for a write whose condition fails, or null.</summary>
     /// <param name="condition">The write's condition, or null if it is unconditional.</param>

@@ -9,12 +9,10 @@ namespace ActorCluster.Keyspace;
 /// <param name="Version">The version of the entry that stored them.</param>
 /// <param name="ContentType">The content type that the writer specified, or empty.</param>
 /// <param name="ExpiresMs">The expiry time by the partition's clock, or 0 if the key does not expire.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KvEntry(ByteString Value, ulong Version, string ContentType = "", ulong ExpiresMs = 0);
+readonly record struct KvEntry(ByteString Value, ulong Version, string ContentType = "", ulong ExpiresMs = 0);
 
 /// <summary>The keys and values of one partition, ordered by key. They are stored in memory, or as rows that may be on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KvStore
+sealed class KvStore
 {
     /// <summary>
     /// The approximate size of an entry, excluding its key and value: the string and ByteString headers, the array and its tree slot.

@@ -5,8 +5,7 @@ namespace ActorCluster.Keyspace;
 
 /// <summary>A map with string keys, ordered by UTF-16 code unit.</summary>
 /// <typeparam name="TValue">The value type. A struct is stored inline in the tree node.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OrderedStore<TValue> : OrderedStore<string, TValue, TextOrder>;
+sealed class OrderedStore<TValue> : OrderedStore<string, TValue, TextOrder>;
 
 /// <summary>
 /// An ordered in-memory map with constant-time snapshots: a B+ tree whose nodes are copied on the first write after a capture, and otherwise modified
@@ -16,8 +15,7 @@ public sealed class OrderedStore<TValue> : OrderedStore<string, TValue, TextOrde
 /// <typeparam name="TKey">The key type.</typeparam>
 /// <typeparam name="TValue">The value type. A struct is stored inline in the tree node.</typeparam>
 /// <typeparam name="TOrder">The key order.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class OrderedStore<TKey, TValue, TOrder>
+class OrderedStore<TKey, TValue, TOrder>
     where TKey : notnull
     where TOrder : struct, IKeyOrder<TKey>
 {

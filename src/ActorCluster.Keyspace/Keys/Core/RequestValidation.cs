@@ -10,8 +10,7 @@ namespace ActorCluster.Keyspace;
 /// The single place where request limits are checked, before a request is proposed. Apply is a pure function of the log and never rejects a command
 /// for its size.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RequestValidation
+static class RequestValidation
 {
     /// <summary>The maximum length of a session label, in UTF-16 code units.</summary>
     public const int MaxLabelLength = KeyspaceLimits.SessionLabelLength;

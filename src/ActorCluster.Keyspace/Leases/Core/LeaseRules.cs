@@ -5,8 +5,7 @@ using ActorCluster.Protocol.Keyspace;
 namespace ActorCluster.Keyspace.Leases;
 
 /// <summary>Lease limits, and the lease checks that <see cref="RequestValidation"/> runs before a request is proposed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LeaseRules
+static class LeaseRules
 {
     /// <summary>The minimum TTL, in milliseconds. A shorter lease would not survive an election.</summary>
     public const ulong MinTtlMs = KeyspaceLimits.MinLeaseTtlMs;

@@ -10,8 +10,7 @@ namespace ActorCluster.Keyspace.Leases;
 /// leases' keys. Deterministic. Invariant: an ended lease never becomes live again, except by restoring a backup, so a report that it ended is safe
 /// to act on however late.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseTable
+sealed class LeaseTable
 {
     /// <summary>The leases, keyed by ID, with the TTL as the value.</summary>
     readonly KvStore _leases = new();

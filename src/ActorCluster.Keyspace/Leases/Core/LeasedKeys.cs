@@ -6,8 +6,7 @@ namespace ActorCluster.Keyspace.Leases;
 /// Maps a partition's keys to their leases. Deterministic. Invariant: every key here is stored and is in the partition's hash range. The entry that
 /// writes a key also records its lease, so some partition is always responsible for removing a leased key.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeasedKeys
+sealed class LeasedKeys
 {
     /// <summary>The approximate size of an entry, excluding the key and the lease ID.</summary>
     const int OverheadBytes = 128;

@@ -12,8 +12,7 @@ readonly record struct LeasePair(string Lease, string Key) : IKeyOrder<LeasePair
 }
 
 /// <summary>A point-in-time view of the leased keys in one partition. Safe to read on any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeasedView
+sealed class LeasedView
 {
     readonly OrderedStore<LeasePair, bool, LeasePair>.View _pairs;
 

@@ -4,8 +4,7 @@ using ActorCluster.Raft;
 namespace ActorCluster.Keyspace;
 
 /// <summary>A range of hashes, inclusive at both ends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HashRange(ulong First, ulong Last)
+readonly record struct HashRange(ulong First, ulong Last)
 {
     /// <summary>The whole hash space.</summary>
     public static readonly HashRange All = new(0, ulong.MaxValue);

@@ -6,8 +6,7 @@ namespace ActorCluster.Keyspace;
 /// <summary>
 /// Builds the commands for partition map changes that an operator requests. Each command names the version that it is based on. Deterministic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MapEdits
+static class MapEdits
 {
     /// <summary>Moves a partition's replica to another node. Placement may rebalance replicas later.</summary>
     /// <param name="map">The current map.</param>

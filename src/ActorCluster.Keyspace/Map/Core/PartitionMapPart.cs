@@ -12,8 +12,7 @@ namespace ActorCluster.Keyspace;
 /// The partition map as a part of the coordinator's replicated state. It is built when the cluster forms and is then replaced only by its successor,
 /// as a pure function of the coordinator's log. Invariant: each change increments the version by one, and group and partition IDs are never reused.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionMapPart : ICoordinatorPart
+sealed class PartitionMapPart : ICoordinatorPart
 {
     const int RememberedOrders = 256;
 

@@ -18,8 +18,7 @@ namespace ActorCluster.Keyspace;
 /// <param name="SettledIndex">
 /// The commit index at which the group's log names exactly the replicas of the last completed change, or 0 before any.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionView(
+sealed record PartitionView(
     uint Id, ulong FirstHash, GroupId Group, uint Generation, IReadOnlyList<NodeUid> Replicas, IReadOnlyList<NodeUid> Holders, uint ReplicasVersion,
     IReadOnlyList<NodeUid> Founders, ulong SettledIndex)
 {
@@ -64,8 +63,7 @@ public sealed record PartitionView(
 /// A validated partition map, indexed for lookups (see docs/internals/keyspace.md). Immutable: a newer map has its own view. Invariant: the ranges
 /// cover the whole hash space without overlap, and IDs and groups are unique.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionMapView
+sealed class PartitionMapView
 {
     /// <summary>The maximum number of partitions in a map. It bounds what every node caches and gossips.</summary>
     public const int MaxPartitions = KeyspaceLimits.Partitions;

@@ -6,8 +6,7 @@ namespace ActorCluster.Keyspace.Merging;
 /// <summary>
 /// The final state of a partition that ended for a merge, which is identical on all its replicas. Immutable; safe to read on any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EndedPartition
+sealed class EndedPartition
 {
     /// <param name="partition">The partition ID.</param>
     /// <param name="place">The partition's position in the keyspace, including how it ended.</param>

@@ -6,8 +6,7 @@ namespace ActorCluster.Keyspace.Merging;
 /// <param name="Lower">The partition with the lower hashes, whose ID is kept.</param>
 /// <param name="Upper">The partition with the upper hashes. It has the same replicas.</param>
 /// <param name="Result">The merged partition: a new group, which takes effect once it is known to be live.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Merge(PartitionView Lower, PartitionView Upper, PartitionView Result);
+sealed record Merge(PartitionView Lower, PartitionView Upper, PartitionView Result);
 
 /// <summary>A merge of two adjacent partitions, as seen by the parts of their state.</summary>
 /// <param name="Lower">The ID of the partition with the lower hashes.</param>
@@ -15,8 +14,7 @@ public sealed record Merge(PartitionView Lower, PartitionView Upper, PartitionVi
 /// <param name="Upper">The ID of the partition with the upper hashes.</param>
 /// <param name="UpperRange">The upper partition's hash range.</param>
 /// <param name="Group">The merged partition's group, whose ID was never used before.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Union(uint Lower, HashRange LowerRange, uint Upper, HashRange UpperRange, GroupId Group)
+sealed record Union(uint Lower, HashRange LowerRange, uint Upper, HashRange UpperRange, GroupId Group)
 {
     /// <summary>Gets the time of the merged partition, in milliseconds since 1970.</summary>
     public ulong TimeMs { get; init; }

@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace.Merging;
 /// Computes the partition map changes of a merge. First, the upper partition gets the lower one's replicas. Both are then frozen until the merged
 /// partition is known to be live and replaces them. Every step follows from the coordinator's log, so no node has to drive it. Deterministic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MergePlan
+static class MergePlan
 {
     /// <summary>The number of ended groups that the map remembers. A node that was down for longer keeps the remains of older ones.</summary>
     const int MaxEndedGroups = 1000;

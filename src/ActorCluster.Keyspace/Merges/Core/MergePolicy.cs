@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace.Merging;
 /// </summary>
 /// <param name="options">The merge settings.</param>
 /// <param name="mostBytes">The maximum combined size of two partitions to merge.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MergePolicy(MergePolicyOptions options, long mostBytes)
+sealed class MergePolicy(MergePolicyOptions options, long mostBytes)
 {
     /// <summary>The number of requests per second below which a partition is idle.</summary>
     const double Idle = 1;

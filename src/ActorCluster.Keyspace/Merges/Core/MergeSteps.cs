@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace.Merging;
 /// Determines a merge's remaining steps from one node's view: the partition map has the plan, and the partitions' states show the progress.
 /// Deterministic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MergeSteps
+static class MergeSteps
 {
     /// <summary>
     /// Returns the next command for the leader of either partition to propose, or null. The upper partition decides whether both end, so the lower

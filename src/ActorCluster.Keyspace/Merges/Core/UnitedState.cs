@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace.Merging;
 /// Builds the initial state of a merged partition. Deterministic: every node with both states builds the same result. Its index is above those of
 /// both partitions, so that the versions of keys, items and grains keep increasing.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class UnitedState
+static class UnitedState
 {
     const int ChunkBytes = 256 * 1024;
 

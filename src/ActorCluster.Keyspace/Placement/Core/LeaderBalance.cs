@@ -11,8 +11,7 @@ public sealed record LeaderBalanceOptions(long AfterMs = 10_000, int MaxTransfer
 /// Decides which partitions this node transfers to their preferred leaders, which the map spreads evenly over the nodes. It acts slowly, because
 /// flapping leadership costs more than unbalanced leadership.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaderBalance(LeaderBalanceOptions? options = null)
+sealed class LeaderBalance(LeaderBalanceOptions? options = null)
 {
     /// <summary>The interval between the attempts to execute an operator's new order. Each attempt briefly pauses the partition's writes.</summary>
     const long OrderRetryMs = 2000;

@@ -6,8 +6,7 @@ namespace ActorCluster.Keyspace.Loads;
 /// The latest load that each partition's leader reported. A value stays until a newer one arrives, so a partition without a leader, or whose new
 /// leader has no measurement yet, keeps its previous load. Deterministic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LoadBook
+sealed class LoadBook
 {
     readonly Dictionary<uint, PartitionLoad> _loads = [];
 

@@ -8,15 +8,13 @@ namespace ActorCluster.Keyspace.Loads;
 /// <param name="Requests">The cumulative number of requests.</param>
 /// <param name="Bytes">The cumulative number of bytes written to the log.</param>
 /// <param name="StateBytes">The current size of the state.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PartitionCounts(uint Partition, uint Generation, long Requests, long Bytes, long StateBytes);
+readonly record struct PartitionCounts(uint Partition, uint Generation, long Requests, long Bytes, long StateBytes);
 
 /// <summary>
 /// Measures requests and bytes per second of the partitions that a node leads, as moving averages weighted toward the last 30 seconds. A partition
 /// that the node has led only briefly has no value yet, so consumers keep the previous leader's. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionMeter
+sealed class PartitionMeter
 {
     /// <summary>The time constant: the average reflects 63% of a change after this time.</summary>
     const double SmoothMs = 30_000;

@@ -12,8 +12,7 @@ namespace ActorCluster.Keyspace;
 /// <param name="MaxChanges">
 /// The maximum number of partitions whose replicas change at a time. Each change copies a partition over the network.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PlacementOptions(int MaxChanges = 4)
+sealed record PlacementOptions(int MaxChanges = 4)
 {
     /// <summary>The maximum number of bytes of state in transit for rebalancing. One partition may always move, regardless of its size.</summary>
     public long MaxMovedBytes { get; init; } = 256L << 20;
@@ -30,8 +29,7 @@ public sealed record PlacementOptions(int MaxChanges = 4)
 /// ones when nodes join, and spreads replicas over zones. It then moves a few replicas at a time from the busiest nodes to the idlest, and does the
 /// same for preferred leaders. It is a pure function of members, map and load, so the next coordinator leader reaches the same plan.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PlacementPolicy(PlacementOptions? options = null)
+sealed class PlacementPolicy(PlacementOptions? options = null)
 {
     readonly PlacementOptions _options = options ?? new PlacementOptions();
 

@@ -6,8 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Keyspace;
 
 /// <summary>Builds the commands of a partition's log from validated requests.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Commands
+static class Commands
 {
     /// <summary>Builds the command for a write or an <c>open_session</c> request.</summary>
     /// <param name="request">A request that passed <see cref="RequestValidation"/>.</param>

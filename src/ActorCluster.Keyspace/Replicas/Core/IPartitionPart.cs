@@ -10,8 +10,7 @@ namespace ActorCluster.Keyspace;
 /// <param name="Index">The version of what it writes: a number that increases with every command of the partition.</param>
 /// <param name="Term">Its log term.</param>
 /// <param name="TimeMs">The partition's time, milliseconds since 1970: stamped by leaders, never falling.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ApplyContext(ulong Index, ulong Term, ulong TimeMs)
+readonly record struct ApplyContext(ulong Index, ulong Term, ulong TimeMs)
 {
     /// <summary>
     /// Gets the version at which the last restore or forced recovery continued, or 0 if there was none. It is above every number of the lost
@@ -24,8 +23,7 @@ public readonly record struct ApplyContext(ulong Index, ulong Term, ulong TimeMs
 /// State that another project, such as replicated grains, keeps in a partition's replicated state machine. It has one caller at a time, and apply is
 /// a pure function of the log.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPartitionPart
+interface IPartitionPart
 {
     /// <summary>Gets the part's name in the log and in snapshots. It must never change.</summary>
     string Name { get; }
@@ -129,8 +127,7 @@ public interface IPartitionPart
 }
 
 /// <summary>Restores a part's state from a snapshot. Nothing is visible before <see cref="Complete"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPartRestore
+interface IPartRestore
 {
     /// <exception cref="System.IO.InvalidDataException">The chunk does not belong to this part.</exception>
     void Add(ByteString chunk);

@@ -14,8 +14,7 @@ namespace ActorCluster.Keyspace;
 /// depends only on the state, so two replicas at the same index write the same bytes. The reader checks the order, the bounds and the end marker; the
 /// underlying storage checks data integrity.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PartitionSnapshots
+static class PartitionSnapshots
 {
     /// <summary>The maximum size of one chunk, in bytes. It bounds what a reader allocates.</summary>
     public const int MaxChunkBytes = KeyspaceLimits.SnapshotChunkBytes;

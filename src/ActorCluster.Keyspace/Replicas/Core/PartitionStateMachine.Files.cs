@@ -4,7 +4,7 @@ using ActorCluster.Raft;
 namespace ActorCluster.Keyspace;
 
 // What a replica knows about its row files. None of it is replicated.
-public sealed partial class PartitionStateMachine
+sealed partial class PartitionStateMachine
 {
     /// <summary>The fewest bytes for which a flush is requested. At least one of the three stores then has enough to get files.</summary>
     const long LeastFlushBytes = 256 * 1024;

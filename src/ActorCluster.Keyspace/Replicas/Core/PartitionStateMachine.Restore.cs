@@ -6,7 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Keyspace;
 
 // The commands that restore a backup.
-public sealed partial class PartitionStateMachine
+sealed partial class PartitionStateMachine
 {
     /// <summary>The number of keys, of grains or of rows that one entry erases. This is a replicated rule.</summary>
     const int MaxErased = 1000;

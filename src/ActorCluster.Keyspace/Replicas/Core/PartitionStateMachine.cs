@@ -16,8 +16,7 @@ namespace ActorCluster.Keyspace;
 /// The replicated state of one partition: sessions, keys and values, and the parts that other projects register. Apply is a pure function of the log,
 /// and the applied index is part of the state. Apply returns a <see cref="CommandReply"/> for a single command.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, IDisposable
+sealed partial class PartitionStateMachine : IStateMachine, ISizedState, IDisposable
 {
     /// <summary>The maximum number of expired keys that one entry removes. This is a replicated rule.</summary>
     public const int MaxExpired = KeyspaceLimits.ExpiredKeysPerEntry;

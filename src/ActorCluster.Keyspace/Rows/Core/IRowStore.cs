@@ -5,15 +5,13 @@ using Google.Protobuf;
 namespace ActorCluster.Keyspace.Rows;
 
 /// <summary>A row: a key, ordered by unsigned byte, and its value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Row(byte[] Key, ByteString Value);
+readonly record struct Row(byte[] Key, ByteString Value);
 
 /// <summary>
 /// An ordered store of binary rows, for parts of a partition's state that may be larger than memory. It has one caller at a time, but any thread may
 /// read a captured view while the store is modified. Keys and values are never modified after they are passed in or returned.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRowStore : IRowReader, IDisposable
+interface IRowStore : IRowReader, IDisposable
 {
     /// <summary>Gets the estimated memory size of the rows, in bytes.</summary>
     long Bytes { get; }
@@ -64,16 +62,14 @@ public interface IRowStore : IRowReader, IDisposable
 }
 
 /// <summary>A point-in-time view of the rows. It holds its resources until it is disposed or garbage-collected.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRowView : IRowReader, IDisposable
+interface IRowView : IRowReader, IDisposable
 {
     /// <summary>Estimates the size of a key range without reading all its rows. The upper bound is exclusive, or null if there is none.</summary>
     internal Footprint Estimate(byte[] from, byte[]? to) => default;
 }
 
 /// <summary>A point-in-time view of all rows that is being saved to files. It is released by <see cref="IRowStore.EndKeeping"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRowFiles : IRowView
+interface IRowFiles : IRowView
 {
     /// <summary>Creates a directory and saves the rows into it. Runs concurrently with other use of the store.</summary>
     /// <exception cref="Raft.Storage.DiskFullException">The disk is full. The store is unchanged.</exception>
@@ -81,8 +77,7 @@ public interface IRowFiles : IRowView
 }
 
 /// <summary>Loads rows into a new store. Disposing it discards the store unless the load was completed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRowLoad : IDisposable
+interface IRowLoad : IDisposable
 {
     /// <summary>Gets the memory that the loaded rows will keep using, in bytes.</summary>
     internal long ResidentBytes => 0;
@@ -103,8 +98,7 @@ public interface IRowLoad : IDisposable
 }
 
 /// <summary>Reads rows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRowReader
+interface IRowReader
 {
     bool TryGet(byte[] key, [MaybeNullWhen(false)] out ByteString value);
 

@@ -5,8 +5,7 @@ using Google.Protobuf;
 namespace ActorCluster.Keyspace.Rows;
 
 /// <summary>An in-memory row store with constant-time views.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryRowStore : IRowStore
+sealed class MemoryRowStore : IRowStore
 {
     /// <summary>The approximate size of a row, excluding its bytes: two arrays, the value object and its tree slot.</summary>
     const int OverheadBytes = 104;

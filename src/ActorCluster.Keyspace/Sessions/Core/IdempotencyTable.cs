@@ -10,8 +10,7 @@ namespace ActorCluster.Keyspace;
 /// identifies one request for one key of the keyspace. Deterministic: time comes from the entries and advances by at most <see cref="MaxStepMs"/> per
 /// entry, so a leader whose clock is ahead cannot expire all replies in one step.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class IdempotencyTable
+sealed class IdempotencyTable
 {
     /// <summary>How long a reply is retained, in milliseconds. This is a replicated rule and must be the same on every replica.</summary>
     public const ulong KeptMs = KeyspaceLimits.IdempotencyRetentionMs;

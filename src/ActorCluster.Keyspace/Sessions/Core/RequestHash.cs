@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace;
 /// guards against client mistakes, not attackers. It processes eight bytes per step (multiply and rotate, in the style of MurmurHash3) and includes
 /// each part's length.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct RequestHash
+struct RequestHash
 {
     ulong _state;
 

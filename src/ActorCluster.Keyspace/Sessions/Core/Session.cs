@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace;
 /// One client's session in a partition, with the replies to the requests that the client may still retry. Invariant: every stored sequence number is
 /// in [LowestPending, LowestPending + window).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Session
+sealed class Session
 {
     const int FirstCapacity = 4;
 

@@ -5,8 +5,7 @@ using ActorCluster.Protocol.Keyspace;
 namespace ActorCluster.Keyspace;
 
 /// <summary>Limits on a partition's sessions. They are replicated rules that must be the same on every replica, so they are constants.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SessionLimits
+static class SessionLimits
 {
     /// <summary>The maximum number of sessions in a partition. Opening another one ends the session that has been idle longest.</summary>
     public const int MaxSessions = KeyspaceLimits.SessionsPerPartition;
@@ -21,8 +20,7 @@ public static class SessionLimits
 }
 
 /// <summary>Specifies how to handle a command that has a session.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SessionVerdict
+enum SessionVerdict
 {
     /// <summary>The command is new. Execute it, then <see cref="SessionTable.Store"/> its reply.</summary>
     Execute,
@@ -39,8 +37,7 @@ public enum SessionVerdict
 /// often and in whatever order its duplicates are applied. A session is opened by a log entry, whose index is its ID; an unknown ID is rejected and
 /// never treated as a new session. Deterministic: time comes from the entries.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SessionTable
+sealed class SessionTable
 {
     const string UnknownSession = "is unknown here: it ended, or was never opened";
 

@@ -4,8 +4,7 @@ namespace ActorCluster.Keyspace;
 /// Measures how long sessions have been idle by the node's monotonic clock. The partition's time is not enough: it comes from leaders, and one whose
 /// clock is ahead can advance it by any amount at once, which would make every session look idle.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SessionWatch(TimeSpan idle)
+sealed class SessionWatch(TimeSpan idle)
 {
     readonly Queue<Sight> _seen = [];
     Sight? _old;

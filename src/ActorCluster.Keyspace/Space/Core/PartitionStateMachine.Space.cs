@@ -1,6 +1,6 @@
 namespace ActorCluster.Keyspace;
 
-public sealed partial class PartitionStateMachine
+sealed partial class PartitionStateMachine
 {
     /// <summary>Gets or sets the callback that receives the memory of a snapshot that is being loaded, and throws if that does not fit.</summary>
     internal Action<long>? CheckMemory { get; set; }

@@ -7,8 +7,7 @@ namespace ActorCluster.Keyspace.Splitting;
 /// <param name="Kept">The hash range that the partition keeps.</param>
 /// <param name="Gone">The hash range that becomes a new partition.</param>
 /// <param name="Group">The new partition's group, whose ID was never used before.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Division(uint Partition, HashRange Kept, HashRange Gone, GroupId Group)
+sealed record Division(uint Partition, HashRange Kept, HashRange Gone, GroupId Group)
 {
     /// <summary>The first channel number for splits, which is above all partition IDs.</summary>
     const uint FirstOfSplits = 1u << 31;

@@ -5,8 +5,7 @@ namespace ActorCluster.Keyspace.Splitting;
 /// <summary>
 /// A uniform sample of the hashes of a partition's requests in the last ten seconds, or longer if there were few. Safe to use on any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HashSample
+sealed class HashSample
 {
     const int Most = 512;
     const int MostASecond = 50;

@@ -7,8 +7,7 @@ namespace ActorCluster.Keyspace.Splitting;
 /// <param name="Generation">The most significant part of an epoch. It increases with each merge, and with each split for both halves.</param>
 /// <param name="Range">The partition's hashes. This is the full range if it was never split; only the map has its bounds then.</param>
 /// <param name="FirstSession">The first session ID of the partition.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OwnPlace(uint Generation, HashRange Range, ulong FirstSession)
+sealed record OwnPlace(uint Generation, HashRange Range, ulong FirstSession)
 {
     /// <summary>A partition can have 2^SessionBits entries before its session IDs overlap those of the next group.</summary>
     const int SessionBits = 44;
@@ -65,5 +64,4 @@ public sealed record OwnPlace(uint Generation, HashRange Range, ulong FirstSessi
 /// <param name="Group">The merged partition's group.</param>
 /// <param name="Index">The index of the entry that ended the partition.</param>
 /// <param name="Term">The term of that entry.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Ending(GroupId Group, ulong Index, ulong Term);
+sealed record Ending(GroupId Group, ulong Index, ulong Term);

@@ -11,8 +11,7 @@ namespace ActorCluster.Keyspace.Splitting;
 /// has it. Any node with a replica of the parent can therefore create a replica of the new partition despite failures, and all start with the same
 /// bytes. A merged partition starts the same way (<see cref="Merging.UnitedState"/>). Immutable; safe to read on any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SplitOff
+sealed class SplitOff
 {
     readonly IEnumerable<ByteString> _chunks;
 

@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace.Splitting;
 /// Computes the partition map change of a split: from the new version on, a partition's upper hashes belong to a new partition with the same
 /// replicas. The new partition's state is created when the parent's group applies the split. Deterministic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SplitPlan
+static class SplitPlan
 {
     /// <summary>Returns the map after a split, or the reason why the split is rejected.</summary>
     /// <param name="before">The current map.</param>

@@ -1,8 +1,7 @@
 namespace ActorCluster.Keyspace.Splitting;
 
 /// <summary>Chooses the hash at which to split a partition into roughly equal halves. Deterministic.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SplitPoint
+static class SplitPoint
 {
     /// <summary>The maximum share of the larger half. Above it, a single key dominates and a split would not help.</summary>
     const double LargestHalf = 0.8;

@@ -23,22 +23,19 @@ public sealed record SplitPolicyOptions
 /// <param name="Partition">The partition ID.</param>
 /// <param name="Bytes">The size of the state, in bytes.</param>
 /// <param name="Requests">The cumulative number of requests. Between samples, it increases or restarts at 0.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PartitionWork(uint Partition, long Bytes, long Requests);
+readonly record struct PartitionWork(uint Partition, long Bytes, long Requests);
 
 /// <summary>A split that is due.</summary>
 /// <param name="Partition">The ID of the partition to split.</param>
 /// <param name="IsForLoad">True to halve the partition's requests; false to halve its bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DueSplit(uint Partition, bool IsForLoad);
+readonly record struct DueSplit(uint Partition, bool IsForLoad);
 
 /// <summary>
 /// Selects which of the partitions that a node leads to split next. A partition that is still too large after a split, or cannot be halved because
 /// one key dominates, is retried only after it has shrunk by a quarter or doubled in size. One that is still too busy must stay so for another full
 /// period. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SplitPolicy(SplitPolicyOptions options)
+sealed class SplitPolicy(SplitPolicyOptions options)
 {
     /// <summary>The delay before a rejected split is retried. Finding the split point reads the whole partition.</summary>
     const long RefusedMs = 10_000;

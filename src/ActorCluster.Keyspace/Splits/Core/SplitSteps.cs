@@ -8,8 +8,7 @@ namespace ActorCluster.Keyspace.Splitting;
 /// Determines a split's remaining steps from one node's view: the partition map has the plan, and the partition's state shows the progress.
 /// Deterministic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SplitSteps
+static class SplitSteps
 {
     /// <summary>
     /// Returns whether a planned split has not been applied yet. The partition's members must not change until it is, because they are the new
@@ -72,8 +71,7 @@ public static class SplitSteps
 }
 
 /// <summary>Specifies how a replica starts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Beginning
+enum Beginning
 {
     /// <summary>The replica starts with the split-off state.</summary>
     WithState,

@@ -3,8 +3,7 @@ namespace ActorCluster.Keyspace;
 /// <summary>
 /// Observes changes to a partition's keys on the thread that applies entries. Implementations must be fast and must not modify the state.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKeyObserver
+interface IKeyObserver
 {
     /// <summary>Called when a key is written.</summary>
     void Written(string key, in KvEntry entry);

@@ -10,8 +10,7 @@ namespace ActorCluster.Keyspace;
 /// <param name="Version">The version of the entry that made the change.</param>
 /// <param name="ContentType">The content type of the value.</param>
 /// <param name="Position">The position among all changes of the partition, which is the same on every replica.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyChange(string Key, KvChange.Types.Kind Kind, ByteString Value, ulong Version, string ContentType, ulong Position);
+readonly record struct KeyChange(string Key, KvChange.Types.Kind Kind, ByteString Value, ulong Version, string ContentType, ulong Position);
 
 /// <summary>
 /// The most recent changes to a partition's keys, in order, bounded by count and size. The history is not replicated: each replica has what it
@@ -20,8 +19,7 @@ public readonly record struct KeyChange(string Key, KvChange.Types.Kind Kind, By
 /// </summary>
 /// <param name="maxChanges">The maximum number of changes.</param>
 /// <param name="maxBytes">The maximum size of keys and values. The latest change is retained regardless of its size.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyHistory(int maxChanges, long maxBytes)
+sealed class KeyHistory(int maxChanges, long maxBytes)
 {
     /// <summary>The number of position bits for the offset within an entry. An entry has fewer than 2^PlaceBits changes.</summary>
     const int PlaceBits = 12;

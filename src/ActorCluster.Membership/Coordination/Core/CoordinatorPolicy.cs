@@ -19,16 +19,14 @@ public sealed record CoordinatorPolicyOptions(long GraceMs = 30_000, long Stable
 /// Whether an operator forced the group onto its only remaining replica by declaring the others permanently lost. In that case, the leader does not
 /// wait for contact with a majority of the members, or the cluster could never grow back.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CoordinatorGroupState(bool VotersAreSettled, bool IsForced = false);
+readonly record struct CoordinatorGroupState(bool VotersAreSettled, bool IsForced = false);
 
 /// <summary>
 /// Determines what the coordinator's leader proposes, based on the committed view, the observations and the time. Gossip detects failures, but a
 /// quorum decides: every result here is only a proposal, and a removal also requires the leader to be in contact with more than half of all
 /// non-removed members (guarantee G5). A new leader restarts every grace period.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CoordinatorPolicy(CoordinatorPolicyOptions? options = null)
+sealed class CoordinatorPolicy(CoordinatorPolicyOptions? options = null)
 {
     /// <summary>
     /// How long a new process at a different address must claim a member's uid before its incarnation is committed. The old process may still be

@@ -10,8 +10,7 @@ namespace ActorCluster.Membership;
 /// <param name="Changed">Whether the command advanced the view number.</param>
 /// <param name="Reply">The reply from the part that the command was addressed to.</param>
 /// <param name="Refusal">The event that records a rejection.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CoordinatorResult(
+sealed record CoordinatorResult(
     ErrorCode Error, string Message, ulong View, bool Changed, IMessage? Reply = null, MembershipEvent? Refusal = null)
 {
     public bool Ok => Error == ErrorCode.None;

@@ -13,8 +13,7 @@ namespace ActorCluster.Membership;
 /// The coordinator group's replicated state machine: the membership and the parts that other projects registered. It is a pure function of its log.
 /// Every command that changes the state increments the view number by exactly one, except for the renewal after a forced recovery.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CoordinatorStateMachine : IStateMachine
+sealed class CoordinatorStateMachine : IStateMachine
 {
     /// <summary>An upper bound on the number of decisions that a replica can be missing after a forced recovery: ten per second for a day.</summary>
     const ulong MaxLostViews = 1 << 20;

@@ -7,8 +7,7 @@ namespace ActorCluster.Membership;
 /// Maintains the most recent decisions about members, oldest first, each with its basis. The history is part of the coordinator's replicated state,
 /// so it survives leader changes. It is bounded both per member and in total.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DecisionHistory
+static class DecisionHistory
 {
     public const int MaxPerMember = 16;
     public const int Max = 1024;

@@ -8,8 +8,7 @@ namespace ActorCluster.Membership;
 /// A part of the coordinator's replicated state that another project registers, such as the partition map. Like every state machine, it is a pure
 /// function of the log.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICoordinatorPart
+interface ICoordinatorPart
 {
     /// <summary>Gets the name under which the part's commands and state are stored. It must never change.</summary>
     string Name { get; }
@@ -64,5 +63,4 @@ public interface ICoordinatorPart
 /// <summary>The result of applying a part's command.</summary>
 /// <param name="Changed">Whether the state changed, in which case the view number is incremented.</param>
 /// <param name="Reply">The reply for the proposer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PartResult(bool Changed, IMessage? Reply);
+readonly record struct PartResult(bool Changed, IMessage? Reply);

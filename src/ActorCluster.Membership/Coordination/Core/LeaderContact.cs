@@ -4,8 +4,7 @@ using ActorCluster.Protocol.Membership;
 namespace ActorCluster.Membership;
 
 /// <summary>The number of members that the coordinator's leader is in contact with, including itself, out of those that are not Removed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaderContact(int Heard, int Standing)
+readonly record struct LeaderContact(int Heard, int Standing)
 {
     /// <summary>
     /// Returns why no member can be removed now, or null if removals are allowed. Every policy requires contact with more than half of the members

@@ -13,8 +13,7 @@ namespace ActorCluster.Membership;
 /// </param>
 /// <param name="Replicas">The number of partitions that still have a replica assigned to the member.</param>
 /// <param name="Changing">The number of partitions that are moving off the member. Their groups may still need its vote.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaveProgress(bool Votes, int Replicas, int Changing)
+sealed record LeaveProgress(bool Votes, int Replicas, int Changing)
 {
     /// <summary>Gets a value that indicates whether no group needs the member.</summary>
     public bool IsDone => !Votes && Replicas == 0 && Changing == 0;

@@ -9,8 +9,7 @@ namespace ActorCluster.Membership;
 /// therefore do not conflict, and a change takes effect with the last restart of a rolling restart. If the members have never agreed, only an
 /// operator can remove a member.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RemovalPolicies
+static class RemovalPolicies
 {
     public const string Texts = "grace-period, manual, or static-quorum:N with N from 1 to 1000";
 

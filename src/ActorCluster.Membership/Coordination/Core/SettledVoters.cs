@@ -9,8 +9,7 @@ namespace ActorCluster.Membership;
 /// specific list of voters, never to a list that is decided later. A leaving member is allowed to shut down based on this result, and its vote is
 /// then lost.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SettledVoters
+sealed class SettledVoters
 {
     IReadOnlyList<NodeUid> _voters = [];
 

@@ -9,8 +9,7 @@ namespace ActorCluster.Membership;
 /// <param name="lifeMs">
 /// The minimum time for which a Removed record is kept. The number of records is also bounded (see <see cref="CommittedViews.MaxTombstones"/>).
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TombstoneLife(long lifeMs = TombstoneLife.DefaultMs)
+sealed class TombstoneLife(long lifeMs = TombstoneLife.DefaultMs)
 {
     /// <summary>The default lifetime of one day, which gives an operator time to look up the reason for a removal.</summary>
     public const long DefaultMs = 24 * 3600 * 1000;

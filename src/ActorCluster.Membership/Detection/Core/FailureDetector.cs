@@ -14,8 +14,7 @@ namespace ActorCluster.Membership;
 /// <see cref="LocalHealth"/> lengthens the periods.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FailureDetector(NodeUid self, string selfName, IRandomSource random, DetectorOptions? options = null)
+sealed class FailureDetector(NodeUid self, string selfName, IRandomSource random, DetectorOptions? options = null)
 {
     /// <summary>
     /// With up to this many other members, relays are chosen from all eligible members. With more, a bounded number of random samples is used.

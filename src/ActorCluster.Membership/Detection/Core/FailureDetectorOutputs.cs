@@ -4,28 +4,22 @@ using ActorCluster.Protocol.Membership;
 namespace ActorCluster.Membership;
 
 /// <summary>An action that the actor shell must perform for the <see cref="FailureDetector"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record DetectorOutput;
+abstract record DetectorOutput;
 
 /// <summary>Sends a probe to the <c>probe</c> actor at the address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SendProbe(string Address, Probe Probe) : DetectorOutput;
+sealed record SendProbe(string Address, Probe Probe) : DetectorOutput;
 
 /// <summary>
 /// Resends a probe over the other transport after half the period has passed without an ack. A probe that was already sent over both transports needs
 /// no retry.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RetryProbe(string Address, Probe Probe) : DetectorOutput;
+sealed record RetryProbe(string Address, Probe Probe) : DetectorOutput;
 
 /// <summary>Sends an indirect probe request to the relay's <c>probe</c> actor.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SendIndirectProbe(string RelayAddress, IndirectProbe Probe, NodeUid Relay = default) : DetectorOutput;
+sealed record SendIndirectProbe(string RelayAddress, IndirectProbe Probe, NodeUid Relay = default) : DetectorOutput;
 
 /// <summary>Reports that the subject acknowledged a probe, directly or through a relay.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Answered(NodeUid Subject, ulong Incarnation) : DetectorOutput;
+sealed record Answered(NodeUid Subject, ulong Incarnation) : DetectorOutput;
 
 /// <summary>An observation to merge into the member table.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Observed(NodeUid Subject, ulong Incarnation, Reachability Reachability, string Evidence) : DetectorOutput;
+sealed record Observed(NodeUid Subject, ulong Incarnation, Reachability Reachability, string Evidence) : DetectorOutput;

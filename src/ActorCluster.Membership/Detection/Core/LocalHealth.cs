@@ -9,8 +9,7 @@ namespace ActorCluster.Membership;
 /// </para>
 /// Invariant: 0 ≤ score ≤ the maximum score.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LocalHealth(int maxScore)
+sealed class LocalHealth(int maxScore)
 {
     /// <summary>Gets the score. It is 0 if nothing suggests that this node is at fault.</summary>
     public int Score { get; private set; }

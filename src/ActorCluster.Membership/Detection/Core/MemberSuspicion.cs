@@ -5,8 +5,7 @@ namespace ActorCluster.Membership;
 /// of independent confirmations (Lifeguard, Dadgar et al. 2018, section IV.B). A failure that other members also see is accepted quickly, whereas one
 /// that only this node sees may be this node's fault. The timer does not advance during periods in which this node was starved.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemberSuspicion
+sealed class MemberSuspicion
 {
     /// <summary>The maximum number of confirmations kept. A suspicion needs fewer than this.</summary>
     public const int MaxConfirmations = 8;

@@ -5,8 +5,7 @@ namespace ActorCluster.Membership;
 /// Katayama 2004). At phi = n, a live member is silent for this long once in 10ⁿ times. The estimate is only evidence and decides nothing, because
 /// the intervals reflect this node's probe timing as much as the member's behavior.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PhiEstimate
+sealed class PhiEstimate
 {
     /// <summary>The number of intervals kept.</summary>
     public const int Window = 32;

@@ -9,8 +9,7 @@ namespace ActorCluster.Membership;
 /// Encodes and decodes probe datagrams. The format is "ACP", the format version, a message authentication code that only the sender and receiver can
 /// compute, and a small protobuf message. Anything else is silently rejected.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ProbeDatagrams
+static class ProbeDatagrams
 {
     /// <summary>The maximum datagram size, which fits any network path without fragmentation. Longer datagrams are rejected.</summary>
     public const int MaxBytes = 1024;

@@ -8,8 +8,7 @@ namespace ActorCluster.Membership;
 /// shows that the relay itself is alive (Lifeguard, section IV.A).
 /// </summary>
 /// <typeparam name="TAsker">An opaque return address for the requester.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ProbeRelay<TAsker>(NodeUid self)
+sealed class ProbeRelay<TAsker>(NodeUid self)
 {
     /// <summary>The maximum number of relayed probes in flight. The oldest is dropped first.</summary>
     public const int MaxUnderWay = 1024;

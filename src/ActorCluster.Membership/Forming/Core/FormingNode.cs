@@ -17,8 +17,7 @@ namespace ActorCluster.Membership;
 /// <remarks>
 /// This class only orders the steps. Its components own the state and maintain the invariants, and each modifies only its own state.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FormingNode
+sealed class FormingNode
 {
     readonly NodeInfo _self;
     readonly int _expect;

@@ -3,35 +3,29 @@ using ActorCluster.Protocol.Membership;
 namespace ActorCluster.Membership;
 
 /// <summary>An action that the actor shell must perform for the <see cref="FormingNode"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record FormingOutput;
+abstract record FormingOutput;
 
 /// <summary>Sends a message to the <c>membership</c> actor of the node at the address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SendForming(string Address, FormingMessage Message) : FormingOutput;
+sealed record SendForming(string Address, FormingMessage Message) : FormingOutput;
 
 /// <summary>
 /// Persists and syncs the state, then calls <see cref="FormingNode.Persisted"/> with the token. Responses that depend on the state are held until
 /// then.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PersistForming(ulong Token, FormingState State) : FormingOutput;
+sealed record PersistForming(ulong Token, FormingState State) : FormingOutput;
 
 /// <summary>
 /// Reports that the cluster exists and its configuration is durable on this node. The shell stores the cluster id and acts as an initial member.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterFormed(FormedCluster Cluster) : FormingOutput;
+sealed record ClusterFormed(FormedCluster Cluster) : FormingOutput;
 
 /// <summary>Reports that another node already belongs to a cluster. The shell requests to join it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterFound(string ClusterId, string Address) : FormingOutput;
+sealed record ClusterFound(string ClusterId, string Address) : FormingOutput;
 
 /// <summary>
 /// Reports that this node and a peer reject each other because their settings or cluster ids differ. The message names both values.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FormingRefused(NodeInfo Peer, string Message) : FormingOutput;
+sealed record FormingRefused(NodeInfo Peer, string Message) : FormingOutput;
 
 /// <summary>The intervals and timeouts of cluster formation, in milliseconds on the shell's monotonic clock.</summary>
 /// <param name="HelloMs">The interval between rounds of hello messages.</param>

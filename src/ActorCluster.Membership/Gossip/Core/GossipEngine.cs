@@ -15,8 +15,7 @@ namespace ActorCluster.Membership;
 /// This class only orders the steps. Its components own the state, and each modifies only its own. The constructor passes each component the others
 /// that it reads or notifies.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipEngine
+sealed class GossipEngine
 {
     readonly MemberTable _table;
     readonly GossipOptions _options;

@@ -3,8 +3,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Membership;
 
 /// <summary>The state of the dissemination of the newest view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GossipState
+enum GossipState
 {
     /// <summary>Not every reachable peer has acknowledged the newest view.</summary>
     Diffusing,
@@ -17,35 +16,28 @@ public enum GossipState
 }
 
 /// <summary>An action that the actor shell must perform for the <see cref="GossipEngine"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record GossipOutput;
+abstract record GossipOutput;
 
 /// <summary>Sends a message to the <c>membership</c> actor at the address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SendGossip(string Address, Protocol.Membership.Gossip Message) : GossipOutput;
+sealed record SendGossip(string Address, Protocol.Membership.Gossip Message) : GossipOutput;
 
 /// <summary>Raised when a new view is being pushed to peers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Disseminated(int Peers, ulong View) : MembershipEvent;
+sealed record Disseminated(int Peers, ulong View) : MembershipEvent;
 
 /// <summary>Raised when all reachable peers have the view. The convergence time is in milliseconds on this node's clock.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Confirmed(ulong View, long ConvergenceMs) : MembershipEvent;
+sealed record Confirmed(ulong View, long ConvergenceMs) : MembershipEvent;
 
 /// <summary>Raised when a peer sent a delta that ends below the local view, or different content for the same view. The table is unchanged.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConflictDetected(NodeUid Peer, ulong LocalView, ulong RemoteView) : MembershipEvent;
+sealed record ConflictDetected(NodeUid Peer, ulong LocalView, ulong RemoteView) : MembershipEvent;
 
 /// <summary>
 /// Raised when the node at an address does not belong to this cluster. The evidence is conclusive: the node responded to a challenge that this node
 /// sent to that address.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InvalidAssociation(string Address, string SystemId, string Reason) : MembershipEvent;
+sealed record InvalidAssociation(string Address, string SystemId, string Reason) : MembershipEvent;
 
 /// <summary>Raised when this node is missing views and requests the range (From, To] from the peer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReconcilingRequested(NodeUid Peer, ulong From, ulong To) : MembershipEvent;
+sealed record ReconcilingRequested(NodeUid Peer, ulong From, ulong To) : MembershipEvent;
 
 /// <summary>Settings for gossip.</summary>
 /// <param name="IntervalMs">The interval at which this node opens exchanges.</param>

@@ -8,8 +8,7 @@ namespace ActorCluster.Membership;
 /// and the cluster's level is one that all non-removed members have reached. It rises automatically and never falls. Code checks
 /// <c>snapshot.Capability >= N</c> before it proposes a command of level N.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Capabilities
+static class Capabilities
 {
     /// <summary>
     /// The level of this build. Levels up to 10 are released and closed, so a new kind of command or a new meaning of one needs a higher level.

@@ -7,8 +7,7 @@ namespace ActorCluster.Membership;
 /// immediately. The claim was either a mistake or came from a later-started copy of its data, and that copy stops when the coordinator's leader
 /// commits the response. A process that is not committed yet may itself be the copy, so it waits for the decision.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClaimedIncarnation
+sealed class ClaimedIncarnation
 {
     /// <summary>The time after which a claim that the coordinator group has not committed is considered false.</summary>
     public const long DecideWithinMs = 3000;

@@ -7,18 +7,15 @@ namespace ActorCluster.Membership;
 /// Raised when a new set of voters is decided for the coordinator group. The leader then changes the group's configuration to match. The voters are
 /// given as comma-separated names, and the previous list is empty on a node that knew of no voters.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VotersDecided(string Previous, string Voters, ulong View) : MembershipEvent;
+sealed record VotersDecided(string Previous, string Voters, ulong View) : MembershipEvent;
 
 /// <summary>
 /// Raised when the cluster's capability level increases because all members support a higher level (see <see cref="Capabilities"/>).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CapabilityRaised(uint Previous, uint Level, ulong View) : MembershipEvent;
+sealed record CapabilityRaised(uint Previous, uint Level, ulong View) : MembershipEvent;
 
 /// <summary>Raised when a different removal policy takes effect because all members request it (see <see cref="RemovalPolicies"/>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RemovalPolicyDecided(string Previous, string Policy, ulong View) : MembershipEvent;
+sealed record RemovalPolicyDecided(string Previous, string Policy, ulong View) : MembershipEvent;
 
 /// <summary>Creates events for the cluster-wide decisions in a committed view, as opposed to the states of its members.</summary>
 static class ClusterDecisions

@@ -3,8 +3,7 @@ using ActorCluster.Protocol.Membership;
 namespace ActorCluster.Membership;
 
 /// <summary>Derives deltas, hashes and the tombstone limit from a committed view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommittedViews
+static class CommittedViews
 {
     /// <summary>
     /// The maximum number of Removed records kept. The oldest are dropped first. The view records which ones have been dropped, whether by count or

@@ -6,8 +6,7 @@ namespace ActorCluster.Membership;
 /// Decides whether a node's load has changed enough to report again. Every update of a node's information goes to all members, so an idle cluster
 /// must not produce any.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LoadNews
+static class LoadNews
 {
     const uint Percents = 20;
     const uint Few = 16;

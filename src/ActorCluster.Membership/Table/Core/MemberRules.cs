@@ -8,8 +8,7 @@ namespace ActorCluster.Membership;
 /// Defines which decisions are legal. The rules are checked when a command is accepted and again when it is applied. A merge never checks them,
 /// because a node learns what was already agreed on and cannot reject it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MemberRules
+static class MemberRules
 {
     /// <summary>The maximum size of a node's information, which every member stores and forwards. A node that sends more is ignored.</summary>
     public const int MaxNodeBytes = 16 * 1024;

@@ -5,7 +5,7 @@ using ActorCluster.Protocol.Membership;
 namespace ActorCluster.Membership;
 
 // Handles what the node reports about itself, and how it responds to other members' observations about it.
-public sealed partial class MemberTable
+sealed partial class MemberTable
 {
     NodeInfo? _selfInfo;
 

@@ -6,8 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Membership;
 
 /// <summary>The result of applying a delta or a snapshot of the committed view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DeltaStatus
+enum DeltaStatus
 {
     /// <summary>The table advanced to the delta's view.</summary>
     Applied,
@@ -31,8 +30,7 @@ public enum DeltaStatus
 /// reader sees is computed from both layers. Unreachable is an observation about an Up or Leaving member, which the member clears by refuting it.
 /// Removed is only ever committed. Invariant: the view number and every observation only increase.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class MemberTable(NodeUid self)
+sealed partial class MemberTable(NodeUid self)
 {
     /// <summary>
     /// The maximum number of ranges into which observations are hashed for the gossip digest. Like every smaller range count, it is a power of two.
@@ -74,9 +72,9 @@ public sealed partial class MemberTable(NodeUid self)
         [.. _committed.CoordinatorVoters.Select(v => new NodeUid(v))],
         _committed.Partitions,
         _committed.Capability,
-        _committed.Removal,
-        _committed.Access)
+        _committed.Removal)
     {
+        Access = _committed.Access,
         Archive = _committed.Archive,
         IsClosed = _committed.IsClosed,
         Applications = _committed.Applications,

@@ -24,64 +24,52 @@ public sealed record MemberStateChanged(
 public sealed record MemberRestarted(NodeUid Uid, string Name, string Address, ulong PreviousIncarnation, ulong Incarnation) : MembershipEvent;
 
 /// <summary>Reports the progress of a leaving member. The coordinator's leader publishes this event locally whenever the progress changes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberLeaves(NodeUid Uid, string Name, LeaveProgress Progress) : MembershipEvent;
+sealed record MemberLeaves(NodeUid Uid, string Name, LeaveProgress Progress) : MembershipEvent;
 
 /// <summary>
 /// Raised when a node requests an address or name that a node with a different data directory holds, or when a member reports the same address as
 /// another member.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuthorityConflict(string Address, string Name, NodeUid Existing, NodeUid Requested, string Reason) : MembershipEvent;
+sealed record AuthorityConflict(string Address, string Name, NodeUid Existing, NodeUid Requested, string Reason) : MembershipEvent;
 
 /// <summary>Raised when a command requested an illegal state transition. Nothing changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IllegalTransitionRefused(NodeUid Uid, MemberState From, MemberState To, string Reason) : MembershipEvent;
+sealed record IllegalTransitionRefused(NodeUid Uid, MemberState From, MemberState To, string Reason) : MembershipEvent;
 
 /// <summary>Raised when a delta older than the table arrives. The table is unchanged.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StaleDeltaRefused(ulong LocalView, ulong FromView, ulong ToView) : MembershipEvent;
+sealed record StaleDeltaRefused(ulong LocalView, ulong FromView, ulong ToView) : MembershipEvent;
 
 /// <summary>Raised when a delta starts after the table's view. The missing range is then requested.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MissingRange(ulong LocalView, ulong FromView, ulong ToView) : MembershipEvent;
+sealed record MissingRange(ulong LocalView, ulong FromView, ulong ToView) : MembershipEvent;
 
 /// <summary>
 /// Raised when two nodes have different content for the same view number, which violates a guarantee of the coordinator group. The local view is
 /// kept.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ViewConflict(ulong View, ulong LocalHash, ulong RemoteHash) : MembershipEvent;
+sealed record ViewConflict(ulong View, ulong LocalHash, ulong RemoteHash) : MembershipEvent;
 
 /// <summary>Raised when a message from another cluster is rejected.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterMismatch(string LocalClusterId, string RemoteClusterId) : MembershipEvent;
+sealed record ClusterMismatch(string LocalClusterId, string RemoteClusterId) : MembershipEvent;
 
 /// <summary>Raised when this node refutes another member's observation about it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SelfRefuted(ulong Incarnation, ulong Counter, NodeUid Observer, string Evidence) : MembershipEvent;
+sealed record SelfRefuted(ulong Incarnation, ulong Counter, NodeUid Observer, string Evidence) : MembershipEvent;
 
 /// <summary>Raised when this node's log stalls, as when the disk hangs. The other members are notified that the node is impaired.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogStandsStill(string Evidence) : MembershipEvent;
+sealed record LogStandsStill(string Evidence) : MembershipEvent;
 
 /// <summary>Raised when this node's log resumes making progress. The other members are notified.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogGoesOn : MembershipEvent;
+sealed record LogGoesOn : MembershipEvent;
 
 /// <summary>
 /// Raised when another node claims that a newer incarnation of this data directory is running. The claim is unconfirmed. If the coordinator group
 /// does not commit it within a few seconds, this node takes an incarnation above the claimed one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OwnIncarnationDoubted(ulong Own, ulong Claimed, NodeUid Observer, string Evidence) : MembershipEvent;
+sealed record OwnIncarnationDoubted(ulong Own, ulong Claimed, NodeUid Observer, string Evidence) : MembershipEvent;
 
 /// <summary>
 /// Raised when the coordinator group has committed another process for this node, which did not run on this data directory. Either two
 /// processes are using copies of the directory, or it was restored from an old copy. The node must stop.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OwnIncarnationIsOld(ulong Own, ulong Known) : MembershipEvent
+sealed record OwnIncarnationIsOld(ulong Own, ulong Known) : MembershipEvent
 {
     /// <summary>Gets the last known address of the other process.</summary>
     public string Address { get; init; } = "";

@@ -14,7 +14,6 @@ namespace ActorCluster.Membership;
 /// <param name="Partitions">The partition map, once it exists.</param>
 /// <param name="Capability">The cluster's capability level, which all members support (see <see cref="Capabilities"/>).</param>
 /// <param name="Removal">The policy in effect for removing Unreachable members (see <see cref="RemovalPolicies"/>).</param>
-/// <param name="Access">The callers that may access the cluster, or null if no access list has been set yet.</param>
 public sealed record MembershipSnapshot(
     NodeUid Self,
     string ClusterId,
@@ -23,14 +22,16 @@ public sealed record MembershipSnapshot(
     ImmutableArray<NodeUid> CoordinatorVoters,
     PartitionMap? Partitions,
     uint Capability = 0,
-    RemovalPolicy? Removal = null,
-    AccessList? Access = null)
+    RemovalPolicy? Removal = null)
 {
+    /// <summary>Gets the callers that may access the cluster, or null if no access list has been set yet.</summary>
+    internal AccessList? Access { get; init; }
+
     /// <summary>Gets what the cluster remembers about its continuous backup, or null.</summary>
-    public ArchiveState? Archive { get; init; }
+    internal ArchiveState? Archive { get; init; }
 
     /// <summary>Gets the builds that application nodes run or have recently run, or null if there has never been one.</summary>
-    public ApplicationBuilds? Applications { get; init; }
+    internal ApplicationBuilds? Applications { get; init; }
 
     /// <summary>Gets whether every member requires tokens, whatever its own settings say.</summary>
     internal bool IsClosed { get; init; }
@@ -39,14 +40,14 @@ public sealed record MembershipSnapshot(
     internal bool IsGated => UpgradeGate.IsClosedAt(Capability);
 
     /// <summary>Creates a snapshot without members, for a node that does not know its cluster yet.</summary>
-    public static MembershipSnapshot Empty(NodeUid self) =>
+    internal static MembershipSnapshot Empty(NodeUid self) =>
         new(self, "", 0, ImmutableSortedDictionary<NodeUid, Member>.Empty, [], null);
 
     /// <summary>Returns the member with the given uid, or null if the snapshot does not contain it.</summary>
     public Member? Find(NodeUid uid) => Members.GetValueOrDefault(uid);
 
     /// <summary>Finds a member by name, address or uid. If a name has been reused, the current member takes precedence over a removed one.</summary>
-    public Member? FindCalled(string node) =>
+    internal Member? FindCalled(string node) =>
         Members.Values.Where(m => Names.Mean(node, m.Uid.Value, m.Name, m.Address)).MinBy(m => m.State == MemberState.Removed);
 
     /// <summary>
@@ -66,10 +67,10 @@ public sealed record MembershipSnapshot(
     }
 
     /// <summary>Returns whether requests may be sent to an address. They may not be sent to Removed, Unreachable or unknown nodes.</summary>
-    public bool IsSendable(string address) => FindByAddress(address) is { State: not MemberState.Unreachable };
+    internal bool IsSendable(string address) => FindByAddress(address) is { State: not MemberState.Unreachable };
 
     /// <summary>Gets the number of members that are not Removed, which are those that count toward "more than half" (guarantee G5).</summary>
-    public int Standing
+    internal int Standing
     {
         get
         {

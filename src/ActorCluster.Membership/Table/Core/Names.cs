@@ -3,8 +3,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Membership;
 
 /// <summary>Matches the identifiers by which users refer to a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Names
+static class Names
 {
     /// <summary>Returns whether a text identifies the given node by name, address or uid.</summary>
     public static bool Mean(string text, ulong uid, string name, string address) =>

@@ -7,8 +7,7 @@ namespace ActorCluster.Membership;
 /// is commutative, associative and idempotent. Ties are broken by observer, evidence and node information, so that all nodes converge on the same
 /// observation.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Observations
+static class Observations
 {
     /// <summary>The maximum length of the evidence, in characters.</summary>
     public const int MaxEvidence = 400;

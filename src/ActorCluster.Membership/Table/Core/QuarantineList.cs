@@ -13,20 +13,17 @@ public sealed record QuarantinedNode(string Address, string SystemId, string Rea
 /// <summary>
 /// Raised when a process is quarantined. Its connections are closed and rejected, nothing is sent to its address, and no PID there resolves.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeQuarantined(string Address, string SystemId, string Reason, long ForMs) : MembershipEvent;
+sealed record NodeQuarantined(string Address, string SystemId, string Reason, long ForMs) : MembershipEvent;
 
 /// <summary>Raised when a quarantine ends because it expired, an operator lifted it, or a member is now at the address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuarantineEnded(string Address, string SystemId, string Why) : MembershipEvent;
+sealed record QuarantineEnded(string Address, string SystemId, string Why) : MembershipEvent;
 
 /// <summary>
 /// Tracks the processes that this node has quarantined, and until when. The list is local and never gossiped, so no node can exclude a process on
 /// behalf of others. It never contains the address of a responsive member or the actor system of any member.
 /// </summary>
 /// <param name="durationMs">How long a quarantine lasts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class QuarantineList(long durationMs = QuarantineList.DefaultDurationMs)
+sealed class QuarantineList(long durationMs = QuarantineList.DefaultDurationMs)
 {
     public const long DefaultDurationMs = 30_000;
 

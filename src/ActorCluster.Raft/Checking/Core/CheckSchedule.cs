@@ -7,8 +7,7 @@ namespace ActorCluster.Raft.Checking;
 /// because any of them may be the leader when a check is due. The groups of a node start at different offsets in the interval, so that they do not
 /// all hash their states at once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CheckSchedule
+sealed class CheckSchedule
 {
     const ulong Parts = 1024;
 

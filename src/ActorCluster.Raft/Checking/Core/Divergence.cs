@@ -8,7 +8,7 @@ namespace ActorCluster.Raft.Checking;
 /// <param name="Agreed">The majority's hash, or null if no majority agrees.</param>
 /// <param name="OddOnes">The replicas whose hash differs from the majority's. Empty if no majority agrees.</param>
 /// <param name="Hashes">The hash of each replica that responded. A diverged follower knows only its own hash.</param>
-public sealed record Divergence(ulong Index, ulong? Agreed, IReadOnlyList<NodeUid> OddOnes, IReadOnlyDictionary<NodeUid, ulong> Hashes)
+sealed record Divergence(ulong Index, ulong? Agreed, IReadOnlyList<NodeUid> OddOnes, IReadOnlyDictionary<NodeUid, ulong> Hashes)
 {
     public override string ToString()
     {

@@ -8,8 +8,7 @@ namespace ActorCluster.Raft.Checking;
 /// paper, section 5.4.3), so a difference indicates a fault in memory, in a disk, or in code that is not a pure function of the log. A hash is agreed
 /// when a majority of the voters has it; a joint configuration requires a majority of both halves. At most one hash can therefore be agreed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicaComparison(ulong index, GroupConfig config)
+sealed class ReplicaComparison(ulong index, GroupConfig config)
 {
     readonly NodeUid[] _voters = Uids(config.Voters);
     readonly NodeUid[] _outgoing = Uids(config.OutgoingVoters);

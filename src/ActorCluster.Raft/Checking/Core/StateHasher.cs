@@ -6,8 +6,7 @@ namespace ActorCluster.Raft.Checking;
 /// Hashes a state by hashing the bytes that its snapshot writes, including the applied index and the sessions. The order of those bytes depends only
 /// on the state.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StateHasher
+static class StateHasher
 {
     /// <summary>
     /// The version of the hashed format and the algorithm. Increment it whenever the snapshot output of a state machine changes. A check entry

@@ -47,7 +47,7 @@ public sealed record HttpSnapshotOptions
     public TimeSpan OpeningTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Converts these settings to link options.</summary>
-    public LinkOptions ToLinks() => new()
+    internal LinkOptions ToLinks() => new()
     {
         Tls = Tls,
         PeerName = PeerName,

@@ -7,8 +7,7 @@ namespace ActorCluster.Raft.Storage.Offline;
 /// consensus: entries that the lost replicas committed and this one lacks are lost, and its uncommitted entries become committed. If a lost
 /// replica ever returns, two histories exist. Only an operator who understands these consequences should use it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ForcedRecovery
+static class ForcedRecovery
 {
     /// <summary>
     /// The amount added to the term. It is far above any term that the lost majority can have reached, so that none of their entries can have
@@ -76,5 +75,4 @@ public static class ForcedRecovery
 /// <param name="WasDiverged">
 /// Whether its state differed from the majority's. The next start rebuilds it from snapshot and log, but cannot verify it.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveredAlone(GroupId Group, ulong LastIndex, ulong Term, Suspicion? Suspicion, bool WasDiverged);
+sealed record RecoveredAlone(GroupId Group, ulong LastIndex, ulong Term, Suspicion? Suspicion, bool WasDiverged);

@@ -4,8 +4,7 @@ using ActorCluster.Protocol.Raft;
 namespace ActorCluster.Raft.Storage.Offline;
 
 /// <summary>Reads a data directory as node startup would, without modifying it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StorageInspector
+static class StorageInspector
 {
     /// <param name="files">The file system.</param>
     /// <param name="dataDirectory">The node's data directory.</param>

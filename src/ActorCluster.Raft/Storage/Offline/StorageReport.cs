@@ -7,8 +7,7 @@ namespace ActorCluster.Raft.Storage.Offline;
 /// <param name="Groups">The state of each group in the log.</param>
 /// <param name="Damages">The data that cannot be read.</param>
 /// <param name="HasTornTail">Whether unsynced writes follow the last complete batch. The next start truncates them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StorageReport(
+sealed record StorageReport(
     string Directory,
     bool InUse,
     IReadOnlyList<SegmentReport> Segments,
@@ -20,8 +19,7 @@ public sealed record StorageReport(
 /// <param name="Bytes">Its length.</param>
 /// <param name="Records">Records that can be read.</param>
 /// <param name="Groups">Groups that have records in it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SegmentReport(string File, long Bytes, int Records, IReadOnlyList<ulong> Groups);
+sealed record SegmentReport(string File, long Bytes, int Records, IReadOnlyList<ulong> Groups);
 
 /// <param name="Id">The group.</param>
 /// <param name="Name">The human-readable name of the group.</param>
@@ -38,8 +36,7 @@ public sealed record SegmentReport(string File, long Bytes, int Records, IReadOn
 /// <param name="Suspicion">Why the replica is suspect or will be at the next start, or an empty string if it is not.</param>
 /// <param name="ForcedRecovery">The note of a forced recovery (who, when and why), or an empty string if there was none.</param>
 /// <param name="IsDiverged">Whether its state was found to differ from the majority's and has not matched since.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupReport(
+sealed record GroupReport(
     ulong Id,
     string Name,
     ulong Term,
@@ -57,27 +54,23 @@ public sealed record GroupReport(
     bool IsDiverged);
 
 /// <summary>Entries of one term.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TermRange(ulong Term, ulong First, ulong Last);
+sealed record TermRange(ulong Term, ulong First, ulong Last);
 
 /// <param name="Index">The index of the entry. For the first configuration, this is the snapshot's index or 0.</param>
 /// <param name="Voters">The voters.</param>
 /// <param name="OutgoingVoters">The previous voters, which also vote while the configuration is joint.</param>
 /// <param name="Learners">The members that receive the log but do not vote.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigReport(ulong Index, IReadOnlyList<string> Voters, IReadOnlyList<string> OutgoingVoters, IReadOnlyList<string> Learners);
+sealed record ConfigReport(ulong Index, IReadOnlyList<string> Voters, IReadOnlyList<string> OutgoingVoters, IReadOnlyList<string> Learners);
 
 /// <param name="File">Name of the file.</param>
 /// <param name="Index">The index of the last entry that the snapshot includes.</param>
 /// <param name="Term">Its term.</param>
 /// <param name="Bytes">Bytes of content.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotReport(string File, ulong Index, ulong Term, ulong Bytes);
+sealed record SnapshotReport(string File, ulong Index, ulong Term, ulong Bytes);
 
 /// <param name="File">Name of the file.</param>
 /// <param name="Offset">Byte offset in it.</param>
 /// <param name="Group">The affected group, or null if it is unknown.</param>
 /// <param name="Index">The index of the entry, or null if the record is not an entry or its index is unknown.</param>
 /// <param name="Reason">A description of the damage.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DamageReport(string File, long Offset, ulong? Group, ulong? Index, string Reason);
+sealed record DamageReport(string File, long Offset, ulong? Group, ulong? Index, string Reason);

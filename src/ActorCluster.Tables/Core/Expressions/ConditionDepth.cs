@@ -7,8 +7,7 @@ namespace ActorCluster.Tables.Expressions;
 /// Rewrites a condition that alternates AND and OR too deeply into an equivalent shallow one. Protobuf parsers stop at 100 levels, of which
 /// each AND or OR takes two and a value up to 63. The result uses no new messages, so replicas of every release can apply it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConditionDepth
+static class ConditionDepth
 {
     /// <summary>The maximum number of AND and OR levels in a condition that is sent to a partition.</summary>
     public const int MaxLevels = TableLimits.ConditionLevels;

@@ -7,8 +7,7 @@ namespace ActorCluster.Tables.Expressions;
 /// <summary>
 /// Evaluates conditions on items. A missing value, or one of a type that cannot be compared, satisfies no comparison except "not equal".
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConditionExtensions
+static class ConditionExtensions
 {
     /// <summary>Returns whether an item satisfies a condition. Pass an empty item for one that does not exist.</summary>
     public static bool Holds(this Condition condition, Item item) => condition.ConditionCase switch

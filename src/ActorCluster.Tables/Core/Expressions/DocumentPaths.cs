@@ -6,8 +6,7 @@ using Kind = ActorCluster.Protocol.Tables.AttributeValue.KindOneofCase;
 namespace ActorCluster.Tables.Expressions;
 
 /// <summary>Gets, sets and removes values at document paths.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DocumentPaths
+static class DocumentPaths
 {
     /// <summary>A path to a top-level attribute.</summary>
     public static DocumentPath To(string name) => new() { Steps = { new PathStep { Name = name } } };

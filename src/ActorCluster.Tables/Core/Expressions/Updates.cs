@@ -7,12 +7,10 @@ namespace ActorCluster.Tables.Expressions;
 /// <summary>
 /// The exception that is thrown when an update cannot be applied to an item. The messages match Amazon DynamoDB's, because clients recognize them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UpdateException(string message) : Exception(message);
+sealed class UpdateException(string message) : Exception(message);
 
 /// <summary>Applies updates to items.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Updates
+static class Updates
 {
     /// <summary>Updates an item in place. Every value is computed before the first change.</summary>
     /// <exception cref="UpdateException">The update cannot be applied. Discard the item, because it may be partly changed.</exception>

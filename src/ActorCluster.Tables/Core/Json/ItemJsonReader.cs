@@ -6,8 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Tables.Json;
 
 /// <summary>Reads items in DynamoDB's JSON form, as <see cref="ItemJsonWriter"/> writes it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ItemJsonReader
+static class ItemJsonReader
 {
     /// <exception cref="FormatException">The JSON is not a valid item. The message gives the error and its location.</exception>
     public static Item ReadItem(JsonElement json)

@@ -7,8 +7,7 @@ using Kind = ActorCluster.Protocol.Tables.AttributeValue.KindOneofCase;
 namespace ActorCluster.Tables.Json;
 
 /// <summary>Writes items in DynamoDB's JSON form: each value is an object whose one member names its type, <c>{"N":"1"}</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ItemJsonWriter
+static class ItemJsonWriter
 {
     /// <summary>Writes an item as an object.</summary>
     public static void WriteItem(this Utf8JsonWriter json, Item item)

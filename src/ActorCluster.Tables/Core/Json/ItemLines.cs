@@ -10,8 +10,7 @@ using ActorCluster.Tables.Values;
 namespace ActorCluster.Tables.Json;
 
 /// <summary>Items as lines of JSON, the form in which Amazon DynamoDB exports and imports them: <c>{"Item":{"name":{"S":"Ann"}}}</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ItemLines
+static class ItemLines
 {
     internal static readonly JsonLineFormat Format = new("""{"Item":{"id":{"S":"a"}}}""", TableLimits.JsonLineBytes, "no item is that large");
 

@@ -9,8 +9,7 @@ namespace ActorCluster.Tables.Keys;
 /// Encodes composite keys so that the bytes sort like the sequence of parts: strings by their UTF-8 bytes, numbers by value, and binaries by unsigned
 /// byte. No encoded part is a prefix of another of the same type.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyWriter
+sealed class KeyWriter
 {
     byte[] _bytes = new byte[64];
 

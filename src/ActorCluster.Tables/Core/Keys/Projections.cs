@@ -4,8 +4,7 @@ using ActorCluster.Tables.Values;
 namespace ActorCluster.Tables.Keys;
 
 /// <summary>Computes the attributes that are projected into an index.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Projections
+static class Projections
 {
     /// <summary>
     /// Returns the attributes projected into an index, including keys, or an empty list for all. Used for <see cref="ReadRange.Visible"/>.

@@ -3,8 +3,7 @@ using ActorCluster.Protocol.Tables;
 namespace ActorCluster.Tables.Keys;
 
 /// <summary>A range of positions. <c>From</c> is inclusive; <c>To</c> is exclusive, or null if unbounded.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PositionRange(byte[] From, byte[]? To)
+readonly record struct PositionRange(byte[] From, byte[]? To)
 {
     public static readonly PositionRange All = new([], null);
 
@@ -13,8 +12,7 @@ public readonly record struct PositionRange(byte[] From, byte[]? To)
 }
 
 /// <summary>Specifies the comparison applied to a sort key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SortCondition
+enum SortCondition
 {
     Any,
     Equal,
@@ -27,8 +25,7 @@ public enum SortCondition
 }
 
 /// <summary>Builds position ranges from key conditions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SortRange
+static class SortRange
 {
     /// <summary>Returns the positions of the items that have one partition key and match a sort key condition.</summary>
     /// <param name="start">The prefix of all these positions. It is not modified.</param>

@@ -12,8 +12,7 @@ namespace ActorCluster.Tables.Keys;
 /// ranges. A row key consists of the partition key's hash, the partition key and the sort key, so a range of hashes is a range of items. An index row
 /// key has the index's key attributes first, then the item's row key.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TableKeys
+static class TableKeys
 {
     /// <summary>The length of the hash at the start of an item's row key.</summary>
     public const int HashBytes = 8;

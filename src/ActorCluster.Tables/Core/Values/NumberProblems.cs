@@ -1,8 +1,7 @@
 namespace ActorCluster.Tables.Values;
 
 /// <summary>Amazon DynamoDB's error messages for invalid numbers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NumberProblems
+static class NumberProblems
 {
     /// <param name="problem">The reason why the number is invalid.</param>
     /// <param name="text">The number, as the client wrote it.</param>

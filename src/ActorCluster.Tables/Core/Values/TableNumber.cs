@@ -224,8 +224,10 @@ public readonly struct TableNumber : IComparable<TableNumber>, IEquatable<TableN
     /// <summary>Returns whether this number has the same numeric value as another.</summary>
     public bool Equals(TableNumber other) => _digits == other._digits && _exponent == other._exponent && _isNegative == other._isNegative;
 
+    /// <inheritdoc/>
     public override bool Equals([NotNullWhen(true)] object? obj) => obj is TableNumber other && Equals(other);
 
+    /// <inheritdoc/>
     public override int GetHashCode() => (_digits, _exponent, _isNegative).GetHashCode();
 
     /// <summary>

@@ -8,8 +8,7 @@ namespace ActorCluster.Web.Dashboard.Figures;
 /// <param name="bytesOf">Returns the approximate size of a group's state on this node.</param>
 /// <param name="warnings">Returns the node's warnings.</param>
 /// <param name="time">The node's time provider.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeMeasures(Func<Groups> groups, Func<ulong, long> bytesOf, Func<IReadOnlyList<string>> warnings, TimeProvider time)
+sealed class NodeMeasures(Func<Groups> groups, Func<ulong, long> bytesOf, Func<IReadOnlyList<string>> warnings, TimeProvider time)
     : IDisposable
 {
     readonly CallMeter _calls = new(time);

@@ -4,8 +4,7 @@ namespace ActorCluster.Web.Dashboard.Figures;
 
 /// <summary>Stores a node's most recent events for later viewing. This class is thread-safe.</summary>
 /// <param name="time">The node's time provider.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RecentEvents(TimeProvider time)
+sealed class RecentEvents(TimeProvider time)
 {
     public const int Most = 200;
 

@@ -3,8 +3,7 @@ using ActorCluster.Keyspace.Statistics;
 namespace ActorCluster.Web.Dashboard.Figures;
 
 /// <summary>The buckets of a latency histogram. Each upper bound is 19% above the previous one, so a percentile is accurate to about 10%.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TimeBuckets
+static class TimeBuckets
 {
     public const int Count = LatencyBuckets.Count;
 

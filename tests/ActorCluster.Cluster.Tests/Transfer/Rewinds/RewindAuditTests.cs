@@ -53,7 +53,7 @@ public sealed class RewindAuditTests
 
         foreach (var kind in (string[])["topic-shard", "topic-catalog"])
             Shows(await cluster.RunAsync($"restore {kind} --all --at {at}"), 1, "actorctl topics rewind");
-        foreach (var kind in (string[])[ActorCluster.Grains.TopicGrain.KindName, "workflows-limit"])
+        foreach (var kind in (string[])[ActorCluster.Grains.BuiltIn.TopicGrain.KindName, "workflows-limit"])
             Shows(await cluster.RunAsync($"restore {kind} --all --at {at}"), 1, "cannot be rewound");
     }
 

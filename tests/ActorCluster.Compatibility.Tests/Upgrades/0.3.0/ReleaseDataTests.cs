@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
-using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf.WellKnownTypes;
@@ -174,7 +174,7 @@ public sealed class ReleaseDataTests
         var sum = await client.Grains.CallAsync<Int64Value>(StoredKinds.Tally, identity, new Int32Value { Value = events[^1] });
         Assert.Equal(events.Sum(), sum.Value);
         var history = await client.Grains.CallAsync<StringValue>(StoredKinds.Tally, identity, new Empty());
-        Assert.Equal(events.TakeLast(StoredTallyGrain.KeptEvents).Select(i => $"{i}:{i}"), history.Value.Split(' '));
+        Assert.Equal(events.TakeLast(StoredTallyGrain.HistoryLength).Select(i => $"{i}:{i}"), history.Value.Split(' '));
     }
 
     static Task<List<string>> ReceivedAsync(IPigeonhole grain, int count) => UntilAsync(grain.Show, received => received.Count >= count);

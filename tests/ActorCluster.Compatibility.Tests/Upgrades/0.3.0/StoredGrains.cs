@@ -195,7 +195,7 @@ public sealed class StoredVaultGrain : Grain<VaultState>, IStoredVault
 [Grain(StoredKinds.Tally)]
 public sealed class StoredTallyGrain : EventSourcedGrain<Int64Value>
 {
-    public const int KeptEvents = 200;
+    public const int HistoryLength = 200;
 
     public StoredTallyGrain()
     {
@@ -207,11 +207,11 @@ public sealed class StoredTallyGrain : EventSourcedGrain<Int64Value>
         });
         OnRead<Empty>(_ => new StringValue
         {
-            Value = string.Join(' ', History.TakeLast(KeptEvents).Select(past => $"{past.Position}:{((Int32Value)past.Event).Value}")),
+            Value = string.Join(' ', History.TakeLast(HistoryLength).Select(past => $"{past.Position}:{((Int32Value)past.Event).Value}")),
         });
     }
 
-    protected override int HistorySize => KeptEvents;
+    protected override int HistorySize => HistoryLength;
 }
 
 public static class StoredKinds

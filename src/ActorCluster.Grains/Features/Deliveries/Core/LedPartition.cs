@@ -1,6 +1,6 @@
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
-using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Features.Deliveries;

@@ -3,6 +3,7 @@ using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

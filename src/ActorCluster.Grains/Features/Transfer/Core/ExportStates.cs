@@ -1,5 +1,6 @@
 using ActorCluster.Calls.Transfer;
 using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 

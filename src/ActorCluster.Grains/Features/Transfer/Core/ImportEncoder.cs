@@ -1,6 +1,7 @@
 using ActorCluster.Calls.Transfer;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Calls.Transfer;
+using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Model;
+
 namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Chooses the activations that make room. It frees a tenth of a limit at a time, so that each sort serves many new activations.</summary>

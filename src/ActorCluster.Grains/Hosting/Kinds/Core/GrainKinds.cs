@@ -3,6 +3,7 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.BuiltIn;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -59,7 +60,7 @@ public sealed class GrainKinds
     /// Creates a grain. It is called for every activation, and once during registration to discover the messages that the grain handles.
     /// </param>
     /// <exception cref="ArgumentException">The name is malformed, reserved or already registered.</exception>
-    public GrainKinds Add(string kind, Func<ReplicatedGrain> make) => Add(kind, make, make);
+    public GrainKinds Add(string kind, Func<ReplicatedGrain> make) => AddInspecting(kind, make, make);
 
     /// <summary>Registers a kind with its own options.</summary>
     /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
@@ -103,7 +104,7 @@ public sealed class GrainKinds
     /// <param name="kind">The name of the kind.</param>
     /// <param name="make">Creates a grain.</param>
     /// <param name="first">Provides the instance that is inspected for its handlers.</param>
-    internal GrainKinds Add(string kind, Func<ReplicatedGrain> make, Func<ReplicatedGrain> first)
+    internal GrainKinds AddInspecting(string kind, Func<ReplicatedGrain> make, Func<ReplicatedGrain> first)
     {
         if (GrainAddress.CheckKind(kind) is { } error) throw new ArgumentException(error, nameof(kind));
         if (WhyTaken(kind) is { } taken) throw new ArgumentException(taken, nameof(kind));

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;

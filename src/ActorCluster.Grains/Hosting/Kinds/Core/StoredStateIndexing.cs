@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

@@ -1,15 +1,15 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The member information that the identity table needs.</summary>
 /// <param name="Uid">The uid of the member's data directory.</param>
 /// <param name="Incarnation">The incarnation of the member's process.</param>
 /// <param name="Authority">The host:port of the member's cluster endpoint.</param>
 /// <param name="State">The member's state as the reader of the member table sees it, including Unreachable.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IdentityMember(NodeUid Uid, ulong Incarnation, string Authority, MemberState State)
+sealed record IdentityMember(NodeUid Uid, ulong Incarnation, string Authority, MemberState State)
 {
     /// <summary>Gets a value that indicates whether the member can be called. A leaving node still responds until it is gone.</summary>
     public bool IsReachable => State is MemberState.Joining or MemberState.Up or MemberState.Leaving;
@@ -22,8 +22,7 @@ public sealed record IdentityMember(NodeUid Uid, ulong Incarnation, string Autho
 /// </summary>
 /// <param name="capacity">The maximum number of entries. Beyond it, the least recently used entry is evicted.</param>
 /// <param name="timeToLiveMs">How long an entry is trusted after it was learned, in milliseconds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class IdentityTable(int capacity = IdentityTable.DefaultCapacity, long timeToLiveMs = IdentityTable.DefaultTimeToLiveMs)
+sealed class IdentityTable(int capacity = IdentityTable.DefaultCapacity, long timeToLiveMs = IdentityTable.DefaultTimeToLiveMs)
 {
     public const int DefaultCapacity = 1024;
     public const long DefaultTimeToLiveMs = 300_000;

@@ -1,10 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The outcome of resolving an identity or a PID.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ResolveStatus
+enum ResolveStatus
 {
     /// <summary>Messages may be sent to the path.</summary>
     Ready,
@@ -25,8 +24,7 @@ public enum ResolveStatus
 /// <summary>The canonical path of an actor, which is Proto.Actor's text form of a PID: <c>{host}:{port}/{id}</c>.</summary>
 /// <param name="Authority">The host:port of the node's cluster endpoint.</param>
 /// <param name="Id">The id of the PID.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ActorPath(string Authority, string Id)
+sealed record ActorPath(string Authority, string Id)
 {
     public override string ToString() => $"{Authority}/{Id}";
 
@@ -63,15 +61,13 @@ public sealed record ActorPath(string Authority, string Id)
 /// <param name="Epoch">The activation's epoch, if the status is <c>Ready</c> and the epoch is known.</param>
 /// <param name="Reason">A human-readable reason for any other status.</param>
 /// <param name="MembershipVersion">The membership version that the result is based on, which is always the latest one seen.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ResolveResult(ResolveStatus Status, ActorPath? Path, Epoch Epoch, string Reason, ulong MembershipVersion)
+sealed record ResolveResult(ResolveStatus Status, ActorPath? Path, Epoch Epoch, string Reason, ulong MembershipVersion)
 {
     public bool IsReady => Status == ResolveStatus.Ready;
 }
 
 /// <summary>Identifies a change to an entry or an authority in an <see cref="IdentityTable"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum IdentityEventKind
+enum IdentityEventKind
 {
     /// <summary>The location of an identity was learned.</summary>
     Learned,
@@ -101,5 +97,4 @@ public enum IdentityEventKind
 /// <param name="Path">The former or current location of the identity.</param>
 /// <param name="Reason">A human-readable reason.</param>
 /// <param name="AtMs">The time of the event, on the clock that was passed to the table.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IdentityEvent(IdentityEventKind Kind, string Subject, ActorPath? Path, string Reason, long AtMs);
+sealed record IdentityEvent(IdentityEventKind Kind, string Subject, ActorPath? Path, string Reason, long AtMs);

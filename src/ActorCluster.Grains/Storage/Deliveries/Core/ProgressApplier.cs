@@ -1,7 +1,7 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
-using static ActorCluster.Grains.GrainStatePart;
+using static ActorCluster.Grains.Storage.GrainStatePart;
 
 namespace ActorCluster.Grains.Storage;
 

@@ -7,8 +7,7 @@ namespace ActorCluster.Tables.Expressions.Parsing;
 /// </summary>
 /// <param name="names">The attribute names by placeholder, such as <c>#a</c>.</param>
 /// <param name="values">The values by placeholder, such as <c>:v</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExpressionAttributes(
+sealed class ExpressionAttributes(
     IReadOnlyDictionary<string, string>? names = null,
     IReadOnlyDictionary<string, AttributeValue>? values = null)
 {

@@ -6,8 +6,7 @@ namespace ActorCluster.Tables.Expressions.Parsing;
 /// Parses Amazon DynamoDB expressions (developer guide, "Using expressions in DynamoDB"). Each method throws an <see cref="ExpressionException"/> for
 /// an invalid expression.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ExpressionParser
+static class ExpressionParser
 {
     /// <summary>Parses a write's condition or a read's filter.</summary>
     /// <param name="text">The expression.</param>

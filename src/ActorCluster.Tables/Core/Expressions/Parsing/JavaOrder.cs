@@ -3,8 +3,7 @@ namespace ActorCluster.Tables.Expressions.Parsing;
 /// <summary>
 /// The iteration order of a <c>java.util.HashMap</c>. When a map has several errors, this order determines which one DynamoDB reports.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class JavaOrder
+static class JavaOrder
 {
     public static IEnumerable<string> Of(IReadOnlyCollection<string> keys)
     {

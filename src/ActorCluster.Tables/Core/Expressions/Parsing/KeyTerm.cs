@@ -8,8 +8,7 @@ namespace ActorCluster.Tables.Expressions.Parsing;
 /// <param name="Condition">The comparison.</param>
 /// <param name="Value">The value to compare with.</param>
 /// <param name="Highest">The upper bound for <see cref="SortCondition.Between"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyTerm(string Name, SortCondition Condition, AttributeValue Value, AttributeValue? Highest = null);
+sealed record KeyTerm(string Name, SortCondition Condition, AttributeValue Value, AttributeValue? Highest = null);
 
 /// <summary>Splits a key condition into terms. The caller must check the terms against the table's key schema.</summary>
 sealed class KeyConditions(Reader reader)

@@ -1,4 +1,0 @@
-// Applications do not need these generated types, so they are hidden from IntelliSense.
-namespace ActorCluster.Protocol;
-
-[EditorBrowsable(EditorBrowsableState.Never)] public static partial class OutcomeReflection;

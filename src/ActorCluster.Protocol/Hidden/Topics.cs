@@ -1,5 +1,0 @@
-// Applications do not need these generated types, so they are hidden from IntelliSense.
-namespace ActorCluster.Protocol.Grains;
-
-[EditorBrowsable(EditorBrowsableState.Never)] public static partial class TopicsReflection;
-[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicSubscriber;
