@@ -7,8 +7,8 @@ sealed record Reference(string Program, string Version, long Small, long Large)
 {
     static readonly string Path = Sources.PathOf("references.tsv");
 
-    public static Reference From(Report report, string program) =>
-        new(program, typeof(IGrain).Assembly.GetName().Version!.ToString(3), report.Kibibytes(program, scale: 1), report.Kibibytes(program, scale: 10));
+    public static Reference From(Report report, string program) => new(
+        program, typeof(IGrain).Assembly.GetName().Version!.ToString(3), report.Kibibytes(program, scale: 1), report.Kibibytes(program, scale: 10));
 
     public static Reference? Find(string program) => File.ReadLines(Path).Skip(1).Select(Parse).SingleOrDefault(line => line.Program == program);
 

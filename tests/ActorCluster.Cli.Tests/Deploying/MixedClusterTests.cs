@@ -100,8 +100,10 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
         using var channel = GrpcChannel.ForAddress($"http://{cluster.Addresses[0]}");
         var kinds = await new GrainsClient(channel).ListKindsAsync(new(), [new("authorization", $"Bearer {cluster.Tokens[token]}")]);
         var caller = new Caller(token, AccessRole.Reader, seesAll ? null : new AccessLimits { Kinds = { "trolley" } });
-        var summary = caller.Filter(
-            new Protocol.Grains.DeliverySummary { Delayed = { new DelayedDeliveries { Kind = "trolley" }, new DelayedDeliveries { Kind = "pricer" } } });
+        var summary = caller.Filter(new Protocol.Grains.DeliverySummary
+        {
+            Delayed = { new DelayedDeliveries { Kind = "trolley" }, new DelayedDeliveries { Kind = "pricer" } },
+        });
 
         string[] reports = [kinds.ToString(), summary.ToString(), await ReadAsync("/v1/grains"), await ReadAsync("/metrics")];
 

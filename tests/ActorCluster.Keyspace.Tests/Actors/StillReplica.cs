@@ -17,7 +17,8 @@ sealed class StillReplica(GroupId id) : IReplicaGroup
         id, RaftRole.Follower, Term: 1, NodeUid.None, CommitIndex: 1, AppliedIndex: 1, FirstIndex: 1, LastIndex: 1, LogBytes: 0, SnapshotIndex: 0,
         SnapshotBytes, Voters: [], AppliedEntries: 1, LeaderReady: false, IsNeeded: false, IsLeftOut, IsForced: false);
 
-    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct) => throw new InvalidOperationException("unexpected proposal");
+    public Task<ProposalResult> ReplicateAsync(ByteString command, CancellationToken ct) =>
+        throw new InvalidOperationException("unexpected proposal");
 
     public Task<ReadResult<T>> ReadAsync<T>(Func<IStateMachine, T> read, CancellationToken ct) =>
         throw new InvalidOperationException("unexpected read");

@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace ActorCluster.Repository.Tests.Guards;
 
 /// <summary>
-/// Checks that the folders of the grain engine have no dependency cycle. The namespaces of public types do not follow the folders, so the test resolves each
-/// name with the compiler.
+/// Checks that the folders of the grain engine have no dependency cycle. The namespaces of public types do not follow the folders, so the test
+/// resolves each name with the compiler.
 /// </summary>
 public sealed class EngineLayerTests
 {
