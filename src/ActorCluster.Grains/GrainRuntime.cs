@@ -156,7 +156,7 @@ sealed partial class GrainRuntime
 
     /// <summary>Gets the protobuf files that must be registered with the remote's serializer.</summary>
     public IEnumerable<FileDescriptor> Files => _kinds.Files
-        .Concat([KeyspaceReflection.Descriptor, GrainsReflection.Descriptor, EmptyReflection.Descriptor]).Distinct();
+        .Concat([KeyspaceReflection.Descriptor, GrainsReflection.Descriptor, GrainTypesReflection.Descriptor, EmptyReflection.Descriptor]).Distinct();
 
     /// <summary>
     /// Gets the kinds that this node hosts in addition to plain ones. The cluster's configuration needs them because members advertise the kinds that

@@ -81,8 +81,9 @@ sealed class EngineHost
             .WithAdvertisedPort(advertised.Port == 0 ? null : advertised.Port)
             .WithClientFilter(NodeClientAccess.Allows)
             .WithClientGate(access.Actors.Pass)
-            .WithProtoMessages(OutcomeReflection.Descriptor, AdminReflection.Descriptor, DeploymentsReflection.Descriptor)
-            .WithProtoMessages(Protocol.Space.SpaceReflection.Descriptor);
+            .WithProtoMessages(OutcomeReflection.Descriptor, AdminReflection.Descriptor)
+            .WithProtoMessages(DeploymentsReflection.Descriptor, DeploymentTypesReflection.Descriptor)
+            .WithProtoMessages(Protocol.Space.SpaceReflection.Descriptor, Protocol.Space.SpaceTypesReflection.Descriptor);
         var system = proto.CreateSystem(config => GossipOnDemand.AddTo(_setup.ConfigureSystem(config)));
 
         // An actor that the application spawns before the start then has a PID that other nodes can use.

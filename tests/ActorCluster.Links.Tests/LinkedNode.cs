@@ -21,7 +21,8 @@ sealed class LinkedNode(LinkedSystem linked) : IAsyncDisposable
         new(await LinkedSystem.StartAsync(
             options ?? new LinkOptions { ConnectTimeout = WaitTimeout },
             port,
-            remote => remote.WithProtoMessages(GrainsReflection.Descriptor).WithListener(listen => listener?.Invoke(listen)),
+            remote => remote.WithProtoMessages(GrainsReflection.Descriptor, GrainTypesReflection.Descriptor)
+                .WithListener(listen => listener?.Invoke(listen)),
             static (links, _) => links.Handlers.Answer(LinkMessage.ContentOneofCase.KvRequest, Echo, forClients: true)));
 
     public ValueTask DisposeAsync() => linked.DisposeAsync();
