@@ -46,7 +46,7 @@ public class InstalledPackagesTests(Installation installed)
         var files = new DirectoryInfo(installed.Folder("Shop/out")).GetFiles("*", SearchOption.AllDirectories);
         Assert.Contains(files, file => file.Name == "ActorCluster.Server.dll");
         Assert.All(files, file => Assert.DoesNotMatch("(?i)AWSSDK|DynamoDb", file.Name));
-        string[] ofRocksDb = ["rocksdb", "DiskStore", "ZstdSharp"];
+        string[] ofRocksDb = ["rocksdb", "ZstdSharp"];
         var others = files.Where(file => !ofRocksDb.Any(name => file.Name.Contains(name, StringComparison.OrdinalIgnoreCase)));
         Assert.InRange(others.Sum(file => file.Length), 1, 15_000_000);
     }
@@ -221,7 +221,7 @@ public class InstalledPackagesTests(Installation installed)
             installed.Folder("Shop"),
             "dotnet",
             [
-                installed.CopyShopWithout("DiskStore"), "--ActorCluster:GrainsOn=memory",
+                installed.CopyShopWithout("ActorCluster.RocksDb"), "--ActorCluster:GrainsOn=memory",
                 "--ActorCluster:Name=n1", $"--ActorCluster:Listen={address}", $"--ActorCluster:Seeds={address}",
                 "--ActorCluster:Expect=1", $"--ActorCluster:DataDirectory={data}", "--urls=http://127.0.0.1:0", .. settings,
             ]);
