@@ -72,7 +72,7 @@ sealed class GrainFeatures
         node.FaultLog.WatchSerializer();
         node.FaultLog.CheckRuntime();
 
-        var hosts = new KindHosts(node, kinds, environment.Application);
+        var hosts = new KindHosts(system, node, kinds, environment.Application);
         var statistics = new GrainStatistics(kinds, node.Time);
         var execution = NewExecution(hosts, statistics, environment);
         Hosting = new GrainHosting(

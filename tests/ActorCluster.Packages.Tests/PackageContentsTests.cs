@@ -53,7 +53,7 @@ public class PackageContentsTests(Installation installed)
                 "Cronos 0.13.0", "Google.Protobuf 3.36.2", "Grpc.AspNetCore 2.70.0", "Grpc.Core.Api 2.80.0", "Grpc.HealthCheck 2.70.0",
                 "Grpc.Net.Client 2.70.0", "Grpc.Reflection 2.80.0", "Grpc.Tools 2.70.0", "Microsoft.IdentityModel.JsonWebTokens 8.0.1",
                 "Microsoft.IdentityModel.Protocols.OpenIdConnect 8.0.1",
-                "Proto.Actor 1.8.0", "Proto.Cluster 1.8.0", "Proto.Remote 1.8.0", "TimeZoneConverter 7.0.0",
+                "Proto.Actor [1.8.0]", "Proto.Cluster [1.8.0]", "Proto.Remote [1.8.0]", "TimeZoneConverter 7.0.0",
             ],
             required.Order(StringComparer.Ordinal));
     }

@@ -14,8 +14,8 @@ namespace ActorCluster.Client.Hosting;
 /// Provides a client's view of the cluster's membership, which it reads from any member every few seconds. A client is not a member, so it neither
 /// gossips nor votes.
 /// </summary>
-sealed partial class ClientClusterProvider(MemberCalls calls, ObserverPolls polls, TimeSpan timeout, TimeProvider time, ILogger log)
-    : IClusterProvider
+sealed partial class ClientClusterProvider(
+    MemberCalls calls, ObserverPolls polls, ClientSubscriptions subscriptions, TimeSpan timeout, TimeProvider time, ILogger log) : IClusterProvider
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -31,7 +31,7 @@ sealed partial class ClientClusterProvider(MemberCalls calls, ObserverPolls poll
         _engine = new EngineMembers(cluster, () => _told);
         _engine.Start();
         await RefreshAsync(_stop.Token);
-        _refreshing = KeepRefreshingAsync();
+        _refreshing = KeepRefreshingAsync(cluster);
     }
 
     public async Task ShutdownAsync(bool graceful)
@@ -40,7 +40,7 @@ sealed partial class ClientClusterProvider(MemberCalls calls, ObserverPolls poll
         await _refreshing;
     }
 
-    async Task KeepRefreshingAsync()
+    async Task KeepRefreshingAsync(Cluster cluster)
     {
         try
         {
@@ -50,6 +50,7 @@ sealed partial class ClientClusterProvider(MemberCalls calls, ObserverPolls poll
                 try
                 {
                     await RefreshAsync(_stop.Token);
+                    subscriptions.KeepConnected(cluster);
                 }
                 catch (NotExecutedException e) when (!_stop.IsCancellationRequested)
                 {

@@ -188,6 +188,9 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             case Retire retire:
                 _calls.Retire(retire);
                 break;
+            case Proto.Cluster.GrainRequestMessage request:
+                Receive(ProtoClusterCalls.CallOf(request), ReplyTarget.Of(context), null);
+                break;
             case IMessage message:
                 Receive(message is GrainCall claimed ? CheckedCall.Strip(claimed, context.Headers) : message, ReplyTarget.Of(context), null);
                 break;

@@ -71,7 +71,8 @@ readonly struct ReplyTarget(IReplyReceiver? receiver)
         if (context.Message is CheckedCall { Reply: { } direct }) return new(direct);
 
         var hasEnvelope = context.Message is GrainCall or CheckedCall;
-        return context.Sender is { } sender ? new(new ActorSender(context.System, context.Self, sender, hasEnvelope)) : default;
+        var isGenerated = context.Message is Proto.Cluster.GrainRequestMessage;
+        return context.Sender is { } sender ? new(new ActorSender(context.System, context.Self, sender, hasEnvelope, isGenerated)) : default;
     }
 
     public static ReplyTarget Of(TaskCompletionSource<GrainReply> reply) => new(ReceiverOf(reply));
@@ -86,14 +87,15 @@ readonly struct ReplyTarget(IReplyReceiver? receiver)
         public void Receive(in CallResponse response) => reply.CompleteWithoutContext(response.Reply);
     }
 
-    sealed record ActorSender(ActorSystem System, PID Activation, PID Sender, bool HasEnvelope) : IReplyReceiver
+    sealed record ActorSender(ActorSystem System, PID Activation, PID Sender, bool HasEnvelope, bool IsGeneratedClient) : IReplyReceiver
     {
         public void Receive(in CallResponse response)
         {
             if (HasEnvelope) System.Root.Send(Sender, response.Reply);
             // As for any message to a stopped actor, the sender's cluster then looks the grain up again and retries.
             else if (response.IsActivationGone) System.Root.Send(Sender, new DeadLetterResponse { Target = Activation });
-            else System.Root.Send(Sender, response.Plain ?? response.Reply);
+            else if (IsGeneratedClient) System.Root.Send(Sender, ProtoClusterCalls.ResponseOf(System, response));
+            else System.Root.Send(Sender, ProtoClusterCalls.MessageOf(System, response) ?? response.Reply);
         }
     }
 }

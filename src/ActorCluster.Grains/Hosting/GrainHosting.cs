@@ -73,12 +73,13 @@ sealed class GrainHosting
     public GrainService Calls { get; }
 
     /// <summary>Creates the parts whose state only the mailbox of <see cref="HostingActor"/> uses.</summary>
-    public (GrainDirectory Directory, ActivationHost Host, Guests Guests) CreateOwnedParts(IContext context, IGrainLocks locks)
+    public (GrainDirectory Directory, ActivationHost Host, Guests Guests, PlainActors Plain) CreateOwnedParts(IContext context, IGrainLocks locks)
     {
         var host = new ActivationHost(context, Node, Hosts, _factory, Statistics, new Evictor(context, Node, Hosts, Execution.Memory), Rejections);
-        var guests = new Guests(context, Node, Execution, Kinds, Hosts, host, Attachments, Guests);
+        var plain = new PlainActors(context, Node, Hosts, host);
+        var guests = new Guests(context, Node, Execution, Kinds, Hosts, host, Attachments, Guests, plain);
         var survivors = new SurvivorSearches(Node, Hosts, Attachments);
-        var activator = new ReplicatedActivator(context, Node, Execution, Kinds, Hosts, host, Placer, survivors, Directory, Losses, locks);
-        return (new GrainDirectory(context, Node, Hosts, Directory, _finder, host, guests, activator, survivors), host, guests);
+        var activator = new ReplicatedActivator(context, Node, Execution, Kinds, Hosts, host, Placer, survivors, Directory, Losses, locks, plain);
+        return (new GrainDirectory(context, Node, Hosts, Directory, _finder, host, guests, activator, survivors, plain), host, guests, plain);
     }
 }

@@ -16,6 +16,7 @@ sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
     GrainDirectory _directory = null!;
     ActivationHost _host = null!;
     Guests _guests = null!;
+    PlainActors _plain = null!;
 
     EventStreamSubscription<object>? _leaderships;
     EventStreamSubscription<object>? _removals;
@@ -44,6 +45,9 @@ sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
             case PlacedGrain { Host.AdoptsFrom: not null } request:
                 context.Respond(_guests.Adopt(request.Id, request.Host, request.IsPlain));
                 break;
+            case PlacedGrain { Host: not null, IsPlain: true } request:
+                _guests.TakePlain(request.Id, request.Host);
+                break;
             case PlacedGrain { Host: not null } request:
                 _guests.Take(request.Id, request.Host);
                 break;
@@ -68,22 +72,23 @@ sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
             case ActivationControl.FindInactive find:
                 context.Respond(_directory.FindInactive(find.Kind, find.Identities));
                 break;
-            case PlainActivator.StartFailed failed:
-                _directory.StartFailed(failed.Activation, failed.Reason);
+            case PlainActors.StartFailed failed:
+                _plain.Handle(failed);
                 break;
             case Terminated terminated:
-                _directory.Terminated(terminated.Who);
+                _plain.Terminated(terminated.Who);
                 break;
             case Evictor.Round:
                 _host.Evict();
                 break;
             case ActivationHost.Sweep:
-                _guests.VerifyIdle();
+                _guests.Checks.VerifyIdle();
                 _host.PassivateIdle();
                 break;
             case BuildsChanged:
                 _host.ScheduleSweeps();
                 _directory.Singletons.KeepAll();
+                _plain.StopReplaced();
                 break;
             case RejoiningAfterRemoval removal:
                 EndAll(DeactivationReason.NodeRemoved, $"this node was removed from the cluster: {removal.Reason}");
@@ -97,7 +102,7 @@ sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
 
     void Start(IContext context)
     {
-        (_directory, _host, _guests) = hosting.CreateOwnedParts(context, locks);
+        (_directory, _host, _guests, _plain) = hosting.CreateOwnedParts(context, locks);
         var (root, self) = (context.System.Root, context.Self);
         _leaderships = context.System.EventStream.Subscribe<PartitionLeadership>(change => root.Send(self, change));
         _removals = context.System.EventStream.Subscribe<RejoiningAfterRemoval>(removal => root.Send(self, removal));

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -10,19 +9,11 @@ namespace Proto.Remote;
 /// </summary>
 static class ClientEndpoints
 {
-    const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
-
-    // No public member leads to the endpoint. With a version that lacks these, streams are not watched.
-    static readonly FieldInfo? Manager =
-        Array.Find(typeof(RemotingGrpcService).GetFields(Hidden), field => field.FieldType == typeof(EndpointManager));
-
-    static readonly MethodInfo? Find = typeof(EndpointManager).GetMethod("GetClientEndpoint", Hidden, [typeof(string)]);
-
     /// <summary>Returns the endpoint of a stream that has been accepted, or null if it cannot be found.</summary>
     public static IRemoteEndpoint? Of(ServerCallContext stream, string systemId)
     {
         if (stream.GetHttpContext().RequestServices.GetService<Remoting.RemotingBase>() is not RemotingGrpcService service) return null;
-        return Manager?.GetValue(service) is { } manager ? Find?.Invoke(manager, [systemId]) as IRemoteEndpoint : null;
+        return ProtoInternals.Call(ProtoInternals.Get(service, "_endpointManager")!, "GetClientEndpoint", systemId) as IRemoteEndpoint;
     }
 
     /// <summary>Returns a task that completes when an endpoint can deliver no more responses.</summary>

@@ -12,6 +12,7 @@ public static class ActorSystemConfigAdditions
     /// </summary>
     public static ActorSystemConfig ForActorCluster(this ActorSystemConfig config)
     {
+        Remote.ProtoInternals.Verify();
         var (props, root) = (config.ConfigureProps, config.ConfigureRootContext);
 
         // Proto.Actor keeps its shared futures in thread-local storage, which would keep a stopped system in memory forever.

@@ -21,6 +21,7 @@ sealed class CheckedClusterContext(Cluster.Cluster cluster, IClusterContext inne
         var request = Proto.MessageEnvelope.UnwrapMessage(message);
         if (request is PubSubBatch batch) Check(batch, clusterIdentity);
 
+        message = ProcessSubscriptions.WithOwner(message, cluster.System);
         var response = await inner.RequestAsync<Proto.MessageEnvelope>(clusterIdentity, message, context, ct).ConfigureAwait(false);
         if (response is null) return default;
         if (MessageRejections.ErrorOf(response.Message, clusterIdentity.ToDiagnosticString()) is { } error) throw error;

@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Reflection;
 using System.Runtime.Serialization;
 using Google.Protobuf;
 
@@ -18,24 +17,20 @@ static class MessageSerializers
 
     /// <summary>Returns the protobuf messages that were registered with the remote itself, now or later.</summary>
     public static IReadOnlyDictionary<string, MessageParser> ParsersOf(Serialization serialization) =>
-        (IReadOnlyDictionary<string, MessageParser>)Field(serialization, "TypeLookup");
+        (IReadOnlyDictionary<string, MessageParser>)ProtoInternals.Get(serialization, "TypeLookup")!;
 
     /// <returns>Whether the remote has further serializers.</returns>
     public static bool Replace(Serialization serialization, MessageTypes types)
     {
         // No public member removes a serializer.
-        var items = (IList)Field(serialization, "_serializers");
-        foreach (var item in items.Cast<object>().Where(item => Field(item, "Serializer") is ProtobufSerializer or JsonSerializer).ToList())
-            items.Remove(item);
+        var items = (IList)ProtoInternals.Get(serialization, "_serializers")!;
+        foreach (var item in items.Cast<object>().ToList())
+            if (ProtoInternals.Get(item, "Serializer") is ProtobufSerializer or JsonSerializer) items.Remove(item);
         var hasOthers = items.Count > 0;
         serialization.RegisterSerializer(Serialization.SERIALIZER_ID_PROTOBUF, 0, new Protobuf(types));
         serialization.RegisterSerializer(Serialization.SERIALIZER_ID_JSON, JsonPriority, new Json(serialization, types));
         return hasOthers;
     }
-
-    static object Field(object owner, string name) =>
-        owner.GetType().GetField(name, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)?.GetValue(owner)
-        ?? throw new NotSupportedException($"This version of Proto.Remote has no field {owner.GetType().Name}.{name}. Reference version 1.8.");
 
     /// <summary>Proto.Remote would only log an exception, and a client's request would then wait for its deadline.</summary>
     static object Reject(MessageTypes types, string reason)

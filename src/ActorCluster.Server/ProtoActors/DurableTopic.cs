@@ -1,124 +1,135 @@
-using ActorCluster.Keyspace.Actors;
-using ActorCluster.Protocol.Keyspace;
-using Google.Protobuf;
+using System.Collections.Immutable;
 using Proto;
 using Proto.Cluster;
 using Proto.Cluster.PubSub;
 using Proto.Remote;
-using Proto.Utils;
 
 namespace ActorCluster;
 
 /// <summary>
-/// The default topic of Proto.Cluster's pub/sub. It runs a <see cref="TopicActor"/> and stores its subscribers in a key, so that they outlast its
-/// node. That actor only logs the failures of its store, so this one loads before it starts, and acknowledges only what was stored.
+/// The default topic of Proto.Cluster's pub/sub. Unlike <see cref="TopicActor"/>, it acknowledges only the subscriptions that it has stored, and
+/// keeps that of an actor for as long as the actor's process lives, also while that is unreachable.
 /// </summary>
-sealed class DurableTopic : IActor, IKeyValueStore<Subscribers>
+sealed class DurableTopic(StoredSubscribers subscriptions, SubscriberProcesses processes, TimeProvider time) : IActor
 {
-    readonly KvRouter _keys;
-    readonly TopicActor _topic;
-    MemberList _members = null!;
-    string _key = "";
-    Subscribers _loaded = new();
-
-    /// <summary>The version of the key, or 0 if it does not exist. It keeps a superseded activation from writing.</summary>
-    ulong _version;
-
-    bool _isStarting, _hasFailed;
-
-    public DurableTopic(KvRouter keys) => (_keys, _topic) = (keys, new TopicActor(this));
+    bool _isChecking, _hasFailed;
 
     public async Task ReceiveAsync(IContext context)
     {
         switch (context.Message)
         {
             case Started:
-                await StartAsync(context).ConfigureAwait(false);
+                await subscriptions.LoadAsync(context.ClusterIdentity()!.Identity).ConfigureAwait(false);
+                CheckLater(context);
                 break;
-            case DeadLetterResponse letter:
-                // TopicActor would drop a subscriber on a node that only lost a connection, and throws if it has a virtual actor as a subscriber.
-                if (letter.Target?.IsClientAddress() != true) break;
-                foreach (var gone in _loaded.Subscribers_.Where(subscriber => subscriber.Pid?.Address == letter.Target.Address).ToList())
-                    await ReplayAsync(context, new UnsubscribeRequest { Subscriber = gone }).ConfigureAwait(false);
+            case Initialize initialize:
+                if (initialize.IdleTimeout is { } idle) context.SetReceiveTimeout(idle.ToTimeSpan());
+                context.Respond(new Acknowledge());
                 break;
-            default:
-                await _topic.ReceiveAsync(new Turn(context, this, replayed: null)).ConfigureAwait(false);
+            case ReceiveTimeout:
+                context.Stop(context.Self);
+                break;
+            case SubscribeRequest request:
+                await SubscribeAsync(context, request.Subscriber).ConfigureAwait(false);
+                break;
+            case UnsubscribeRequest request:
+                await RemoveAsync(context, [request.Subscriber], new UnsubscribeResponse()).ConfigureAwait(false);
+                break;
+            case NotifyAboutFailingSubscribersRequest report:
+                // The subscriber's own process has found that it has stopped.
+                var stopped = report.InvalidDeliveries.Where(failed => failed is { Status: DeliveryStatus.SubscriberNoLongerReachable });
+                await RemoveAsync(context, stopped.Select(failed => failed.Subscriber), new NotifyAboutFailingSubscribersResponse())
+                    .ConfigureAwait(false);
+                break;
+            case PubSubBatch batch:
+                await PublishAsync(context, batch).ConfigureAwait(false);
+                break;
+            case DeadLetterResponse { Target: { } target }:
+                processes.NoteUnreachable(target);
                 break;
         }
-
-        // The next activation reads what is stored.
-        if (_hasFailed && context.Message is not (Stopping or Stopped)) context.Stop(context.Self);
     }
 
-    Task<Subscribers> IKeyValueStore<Subscribers>.GetAsync(string id, CancellationToken ct) => Task.FromResult(_loaded);
+    static PID DeliveryAt(string address) => PID.FromAddress(address, PubSubExtension.PubSubDeliveryName);
 
-    Task IKeyValueStore<Subscribers>.ClearAsync(string id, CancellationToken ct) => SaveAsync(new Subscribers());
-
-    Task IKeyValueStore<Subscribers>.SetAsync(string id, Subscribers state, CancellationToken ct) =>
-        _isStarting ? Task.CompletedTask : SaveAsync(state);
-
-    async Task StartAsync(IContext context)
+    /// <summary>Returns the node that probably runs a virtual actor. Any node can deliver to it, but that one needs no further hop.</summary>
+    static async Task<string> AddressOfAsync(Cluster cluster, ClusterIdentity identity)
     {
-        (_members, _key) = (context.Cluster().MemberList, $"{TopicActor.Kind}/{context.ClusterIdentity()!.Identity}");
-        var stored = await ExecuteAsync(new KvRequest { Get = new KvGet { Key = _key } }).ConfigureAwait(false);
-        _version = stored.Found ? stored.Version : 0;
-        _loaded = Readdress(Subscribers.Parser.ParseFrom(stored.Value), id => _members.TryGetMember(id, out var member) ? member!.Address : null);
-        _isStarting = true;
-        await _topic.ReceiveAsync(context).ConfigureAwait(false);
+        if (cluster.PidCache.TryGet(identity, out var cached)) return cached.Address;
 
-        // TopicActor starts without the subscribers that are not on a member.
-        foreach (var client in _loaded.Subscribers_.Where(subscriber => subscriber.Pid?.IsClientAddress() == true))
-            await ReplayAsync(context, new SubscribeRequest { Subscriber = client }).ConfigureAwait(false);
-        _isStarting = false;
+        // One subscriber that cannot be activated must not fail the publication for the others.
+        var lookup = cluster.GetAsync(identity, CancellationTokens.FromSeconds(1));
+        await ((Task)lookup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!lookup.IsCompletedSuccessfully || await lookup.ConfigureAwait(false) is not { } pid) return cluster.System.Address;
+        cluster.PidCache.TryAdd(identity, pid);
+        return pid.Address;
     }
 
-    async Task SaveAsync(Subscribers state)
+    async Task SubscribeAsync(IContext context, SubscriberIdentity subscriber)
     {
-        var members = _members.GetAllMembers();
-        var value = Readdress(state, address => Array.Find(members, member => member.Address == address)?.Id).ToByteString();
-        var condition = _version == 0
-            ? new KvCondition { NoneMatch = new KvVersions { Any = true } }
-            : new KvCondition { Match = new KvVersions { Versions = { _version } } };
-        var request = value.IsEmpty
-            ? new KvRequest { Delete = new KvDelete { Key = _key, Condition = condition } }
-            : new KvRequest { Put = new KvPut { Key = _key, Value = value, Condition = condition } };
-        _hasFailed = true;
-        var reply = await ExecuteAsync(request).ConfigureAwait(false);
-        (_version, _loaded, _hasFailed) = (value.IsEmpty ? 0 : reply.Version, state, false);
-    }
-
-    async Task<KvReply> ExecuteAsync(KvRequest request)
-    {
-        var reply = await _keys.ExecuteAsync(_key, request, CancellationToken.None).ConfigureAwait(false);
-        return reply.Failure is { } failure ? throw new InvalidOperationException($"The key '{_key}' is unavailable: {failure.Message}") : reply;
-    }
-
-    Task ReplayAsync(IContext context, object message) => _topic.ReceiveAsync(new Turn(context, this, message));
-
-    /// <summary>
-    /// Converts the addresses of actors on members, and omits those without a result. The key names a member's process instead of its address,
-    /// because a node that has restarted gives the same PIDs to other actors.
-    /// </summary>
-    static Subscribers Readdress(Subscribers subscribers, Func<string, string?> convert)
-    {
-        var result = new Subscribers();
-        foreach (var subscriber in subscribers.Subscribers_)
+        if (processes.ToStored(subscriber, context.Headers) is not { } stored)
         {
-            if (subscriber.Pid is not { } pid || pid.IsClientAddress()) result.Subscribers_.Add(subscriber);
-            else if (convert(pid.Address) is { } address) result.Subscribers_.Add(new SubscriberIdentity { Pid = PID.FromAddress(address, pid.Id) });
+            // This node has not heard of the subscriber's node yet. The caller retries.
+            context.ReenterAfter(Task.Delay(TimeSpan.FromMilliseconds(50), time), () => context.Respond(Retry(context)));
+            return;
         }
 
-        return result;
+        await SaveAsync(context, subscriptions.All.Add(stored), new SubscribeResponse()).ConfigureAwait(false);
+        CheckLater(context);
     }
 
-    /// <summary>The context of one message. After a failed write, its caller is made to retry with the next activation.</summary>
-    sealed class Turn(IContext context, DurableTopic topic, object? replayed) : ActorContextDecorator(context)
-    {
-        public override object? Message => replayed ?? base.Message;
+    Task RemoveAsync(IContext context, IEnumerable<SubscriberIdentity> subscribers, object response) => SaveAsync(
+        context,
+        subscriptions.All.Except(subscribers.Select(subscriber => processes.ToStored(subscriber, context.Headers)).OfType<SubscriberIdentity>()),
+        response);
 
-        public override void Respond(object message)
+    /// <summary>After a failed write, the caller is made to retry with the next activation, which reads what is stored.</summary>
+    async Task SaveAsync(IContext context, ImmutableHashSet<SubscriberIdentity> next, object? response)
+    {
+        _hasFailed = _hasFailed || !await subscriptions.TrySaveAsync(next).ConfigureAwait(false);
+        if (response is not null) context.Respond(_hasFailed ? Retry(context) : response);
+        if (_hasFailed) context.Stop(context.Self);
+    }
+
+    static DeadLetterResponse Retry(IContext context) => new() { Target = context.Self };
+
+    async Task PublishAsync(IContext context, PubSubBatch batch)
+    {
+        var cluster = context.Cluster();
+        var targets = await Task.WhenAll(subscriptions.All.Select(LocateAsync)).ConfigureAwait(false);
+        foreach (var node in targets.Where(target => target.Address is not null).GroupBy(target => target.Address!, StringComparer.Ordinal))
         {
-            if (replayed is null) base.Respond(topic._hasFailed ? new DeadLetterResponse { Target = Self } : message);
+            var subscribers = new Subscribers { Subscribers_ = { node.Select(target => target.Subscriber) } };
+            context.Request(DeliveryAt(node.Key), new DeliverBatchRequest(subscribers, batch, subscriptions.Topic));
         }
+
+        context.Respond(new PublishResponse());
+
+        async Task<(string? Address, SubscriberIdentity Subscriber)> LocateAsync(SubscriberIdentity stored)
+        {
+            if (stored.Pid is not { } pid) return (await AddressOfAsync(cluster, stored.ClusterIdentity.Clone()).ConfigureAwait(false), stored);
+            return processes.AddressOf(pid.Address) is { } address ? (address, new() { Pid = PID.FromAddress(address, pid.Id) }) : (null, stored);
+        }
+    }
+
+    /// <summary>Looks for processes that have ended, for as long as any has a subscription. The timer does not keep the topic active.</summary>
+    void CheckLater(IContext context)
+    {
+        var owners = subscriptions.All.Select(subscriber => subscriber.Pid?.Address).OfType<string>();
+        if (_isChecking || !owners.Any()) return;
+        _isChecking = true;
+        context.ReenterAfter(Task.Delay(ProcessSubscriptions.CheckInterval, time, context.CancellationToken), async delay =>
+        {
+            if (delay.IsCanceled) return;
+            var living = subscriptions.All.Select(subscriber => subscriber.Pid?.Address).OfType<string>().ToHashSet(StringComparer.Ordinal);
+            var ended = processes.FindEnded(living);
+            var remaining = subscriptions.All.Except(subscriptions.All.Where(subscriber => subscriber.Pid is { } pid && ended.Contains(pid.Address)));
+            await SaveAsync(context, remaining, response: null).ConfigureAwait(false);
+
+            // The delivery actor ignores this message, but it returns as a dead letter if the client is not connected.
+            foreach (var client in living.Except(ended).Where(SubscriberProcesses.IsClient)) context.Request(DeliveryAt(client), new Acknowledge());
+            _isChecking = false;
+            CheckLater(context);
+        });
     }
 }

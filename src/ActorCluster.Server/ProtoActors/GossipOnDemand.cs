@@ -1,4 +1,5 @@
 using Proto;
+using Proto.Cluster;
 using Proto.Cluster.Gossip;
 using Proto.Extensions;
 using Proto.Remote;
@@ -31,5 +32,22 @@ sealed class GossipOnDemand(Gossiper gossip) : IActorSystemExtension<GossipOnDem
     void Start()
     {
         if (Interlocked.Exchange(ref _hasStarted, 1) == 0) ClusterInternals.StartGossipLoop(gossip);
+    }
+
+    /// <summary>The check that all members know the same topology. It is registered when it is first used, because that starts the gossip.</summary>
+    public sealed class TopologyConsensus(Gossiper gossip) : IConsensusHandle<ulong>
+    {
+        readonly Lazy<IConsensusHandle<ulong>> _check =
+            new(() => gossip.RegisterConsensusCheck<ClusterTopology, ulong>(GossipKeys.Topology, topology => topology.TopologyHash));
+
+        public Task<(bool consensus, ulong value)> TryGetConsensus(CancellationToken ct) => _check.Value.TryGetConsensus(ct);
+
+        public Task<(bool consensus, ulong value)> TryGetConsensus(TimeSpan maxWait, CancellationToken cancellationToken) =>
+            _check.Value.TryGetConsensus(maxWait, cancellationToken);
+
+        public void Dispose()
+        {
+            if (_check.IsValueCreated) _check.Value.Dispose();
+        }
     }
 }

@@ -57,15 +57,16 @@ sealed partial class ProtoClusterHost : IClusterProvider
         Cluster = system.WithCluster(config).Cluster();
         SetKinds([new ClusterKind(WellKnownNames.KvKind, Props.Empty)]);
         Cluster.IdentityLookup = _joining;
-        ClusterInternals.Set(Cluster, nameof(Cluster.Remote), system.Remote());
-        ClusterInternals.Set(Cluster, "Provider", this);
-        ClusterInternals.Set(Cluster, nameof(Cluster.MemberList), _members = new MemberList(Cluster));
-        ClusterInternals.Set(Cluster, nameof(Cluster.Gossip), _gossip = Gossiper.FromCluster(Cluster));
+        ProtoInternals.Set(Cluster, nameof(Cluster.Remote), system.Remote());
+        ProtoInternals.Set(Cluster, "Provider", this);
+        ProtoInternals.Set(Cluster, nameof(Cluster.MemberList), _members = new MemberList(Cluster));
+        ProtoInternals.Set(Cluster, nameof(Cluster.Gossip), _gossip = Gossiper.FromCluster(Cluster));
         _requests = given.WithClusterContextProducer(_ => _joining.Delay(new CheckedClusterContext(Cluster, given.ClusterContextProducer(Cluster))))
             .WithTrackedRequests().ClusterContextProducer(Cluster);
-        ClusterInternals.Set(Cluster, "ClusterContext", _requests);
+        ProtoInternals.Set(Cluster, "ClusterContext", _requests);
         system.Extensions.Register(new GossipOnDemand(_gossip));
         ClusterInternals.SpawnGossipActor(_gossip);
+        ClusterInternals.SetTopologyConsensus(_members, new GossipOnDemand.TopologyConsensus(_gossip));
     }
 
     public Cluster Cluster { get; }
@@ -83,8 +84,11 @@ sealed partial class ProtoClusterHost : IClusterProvider
         foreach (var kind in kinds.Where(kind => kind.StrategyBuilder is not null)) LogStrategyIgnored(kind.Name);
         foreach (var kind in _setup.ProtoActors.Kinds.Concat(_configured)) _setup.Kinds.SetPlainIdle(kind.Name, _setup.ProtoActors.Idle);
         var hasOwnTopics = kinds.Exists(kind => kind.Name == TopicActor.Kind);
-        if (!hasOwnTopics) kinds.Add(new ClusterKind(TopicActor.Kind, Props.FromProducer(() => new DurableTopic(runtime.Kv))));
+        if (!hasOwnTopics) kinds.Add(new ClusterKind(TopicActor.Kind, Props.FromProducer(CreateTopic)));
         SetKinds(kinds);
+
+        DurableTopic CreateTopic() =>
+            new(new StoredSubscribers(runtime.Kv, _logger), new SubscriberProcesses(() => runtime.State.Members), _setup.Time);
     }
 
     /// <summary>Starts the cluster, and completes when the node has joined.</summary>
@@ -103,7 +107,7 @@ sealed partial class ProtoClusterHost : IClusterProvider
         _isStopping = true;
 
         // The shutdown waits for two intervals, so that others learn of it. The membership notifies them already.
-        ClusterInternals.Set(Cluster.Config, nameof(ClusterConfig.GossipInterval), TimeSpan.Zero);
+        ProtoInternals.Set(Cluster.Config, nameof(ClusterConfig.GossipInterval), TimeSpan.Zero);
         return Cluster.ShutdownAsync(reason: "the node is stopping");
     }
 
@@ -135,8 +139,8 @@ sealed partial class ProtoClusterHost : IClusterProvider
     /// <summary>The start creates a member list and a gossiper just before it calls this. The application may hold the earlier ones.</summary>
     IClusterContext RestoreMembers()
     {
-        ClusterInternals.Set(Cluster, nameof(Cluster.MemberList), _members);
-        ClusterInternals.Set(Cluster, nameof(Cluster.Gossip), _gossip);
+        ProtoInternals.Set(Cluster, nameof(Cluster.MemberList), _members);
+        ProtoInternals.Set(Cluster, nameof(Cluster.Gossip), _gossip);
         return _requests;
     }
 
@@ -145,7 +149,7 @@ sealed partial class ProtoClusterHost : IClusterProvider
     {
         // The first kind is the node's own, and null leaves it the default strategy.
         kinds[0] = kinds[0].WithMemberStrategy(_ => Interlocked.Exchange(ref _isStarting, false) ? null! : throw StartedByApplication());
-        ClusterInternals.Set(Cluster.Config, nameof(ClusterConfig.ClusterKinds), ImmutableList.CreateRange(kinds));
+        ProtoInternals.Set(Cluster.Config, nameof(ClusterConfig.ClusterKinds), ImmutableList.CreateRange(kinds));
     }
 
     static InvalidOperationException StartedByApplication() => new(
@@ -153,6 +157,6 @@ sealed partial class ProtoClusterHost : IClusterProvider
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The member strategy of kind '{Kind}' has no effect, because a plain virtual actor starts on the leader of its partition")]
+        Message = "The member strategy of kind '{Kind}' has no effect, because its partition decides where a plain virtual actor starts")]
     partial void LogStrategyIgnored(string kind);
 }

@@ -75,7 +75,7 @@ sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, D
             else if (request.Query.Operation == Operation.Indexes) reply = new() { Indexes = { indexes.StatusOf(rows, hashes, kind) } };
             else reply = await RunBestPlanAsync(request, rows, hashes, deadline);
             var all = QueryPlan.RowsOf(kind, "");
-            reply.KnowsKind = hosts.IsKnown(kind) || rows.Read(all.From, all.To).Any();
+            reply.KnowsKind = hosts.IsKnown(kind) || (listsActive && hosts.IsPlain(kind)) || rows.Read(all.From, all.To).Any();
             return reply;
         }
     }

@@ -5,6 +5,7 @@ using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;
+using ActivatedClusterKind = Proto.Cluster.ActivatedClusterKind;
 using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Grains.Hosting;
@@ -25,6 +26,7 @@ sealed class Guests
     readonly ActivationHost _host;
     readonly Attachments _attachments;
     readonly GuestIndex _index;
+    readonly PlainActors _plain;
     readonly Orphans _orphans;
 
     /// <summary>The guests by the names of their actors.</summary>
@@ -38,7 +40,7 @@ sealed class Guests
 
     public Guests(
         IContext context, NodeContext node, ExecutionServices execution, GrainKinds kinds, KindHosts hosts, ActivationHost host,
-        Attachments attachments, GuestIndex index)
+        Attachments attachments, GuestIndex index, PlainActors plain)
     {
         _context = context;
         _node = node;
@@ -49,7 +51,12 @@ sealed class Guests
         _attachments = attachments;
         _index = index;
         _orphans = new Orphans(node, context, (guest, reason) => End(guest, DeactivationReason.LeadershipLost, reason));
+        _plain = plain;
+        Checks = new GuestChecks(
+            context, node, kinds, _guests.Values, (id, failure) => Handle(new Unload(id, DeactivationReason.LeadershipLost, failure.Message)));
     }
+
+    public GuestChecks Checks { get; }
 
     /// <summary>Ends a guest, which is named by the ID that its leader uses.</summary>
     internal sealed record Unload(string Id, DeactivationReason Reason, string Text) : IIgnoreDeadLetterLogging;
@@ -77,6 +84,17 @@ sealed class Guests
         else if (_host.HasRoom(runsHere: true, waits, () => Take(id, request, waits + 1), Respond)) Start(id, request, stored);
     }
 
+    /// <summary>Starts the plain virtual actor that a leader requests, and responds to that request.</summary>
+    public void TakePlain(string id, HostGrain request, int waits = 0)
+    {
+        var name = request.State.Kind;
+        if (_guests.ContainsKey(id)) Respond(null);
+        else if (_node.State.Fence is { } fence) Respond(fence);
+        else if (_hosts.PlainKind(name) is not { } kind)
+            Respond(Failures.NotExecuted(ErrorCode.NotAMember, $"node {_node.Name} has no plain virtual actors of kind '{name}'"));
+        else if (_host.HasRoom(runsHere: true, waits, () => TakePlain(id, request, waits + 1), Respond)) StartPlain(id, request, kind);
+    }
+
     /// <summary>Continues a survivor under the leader that requests it.</summary>
     public PlacedReply Adopt(string id, HostGrain request, bool isPlain)
     {
@@ -97,8 +115,7 @@ sealed class Guests
         var log = new RemoteGrainLog(_execution, leader, id);
         Detach(guest);
         guest.Epoch = epoch;
-        if (guest.Gate is { } gate) gate.Adopt(log);
-        else _context.Send(guest.Pid, new Adopted(id, epoch, log));
+        if (guest.Gate is null) _context.Send(guest.Pid, new Adopted(id, epoch, log));
         _index.Adopted[id] = guest.Pid;
         Attach(guest, leader, id, log);
         _orphans.Remove(guest);
@@ -151,29 +168,6 @@ sealed class Guests
     public void Handle(Evacuate evacuate) =>
         RetireSome(evacuate.Count, Retire.ToEvacuate, guest => guest.BeganMs < evacuate.BeganBeforeMs && !_kinds.IsInMemory(guest.Kind));
 
-    /// <summary>
-    /// Checks the guests that stay although they get no calls, such as those with timers. Their leader may have dropped them, and its unload request
-    /// may have been lost.
-    /// </summary>
-    public void VerifyIdle()
-    {
-        var nowMs = _node.NowMs;
-        foreach (var guest in _guests.Values)
-        {
-            // A plain actor may never be idle, and its timers run without its leader.
-            var idle = guest.Gate is null ? _kinds.OptionsOf(guest.Activation.Kind).IdleOr(_node.Options.Idle) : _node.Options.Idle;
-            var idleMs = idle.TotalMilliseconds;
-            var isDue = (guest.Gate is not null || nowMs - guest.Activation.LastUsedMs >= idleMs) && nowMs - guest.ConfirmedMs >= 2 * idleMs;
-            if (!isDue || guest.Leader is not { } leader) continue;
-            guest.ConfirmedMs = nowMs;
-            var read = leader.Log.ReadVersionAsync(null, 0, _node.Deadlines.After(_node.Options.RequestTimeout));
-            _context.ReenterAfter(read.AsTask(), async done =>
-            {
-                if ((await done).Failure is { } failure) Handle(new Unload(leader.Id, DeactivationReason.LeadershipLost, failure.Message));
-            });
-        }
-    }
-
     public void EndAll(DeactivationReason why, string reason)
     {
         foreach (var activation in _starting) activation.State = ActivationState.Ended;
@@ -190,7 +184,7 @@ sealed class Guests
     /// <summary>Retires the movable guests that have been here for longest without being asked.</summary>
     void RetireSome(int count, Retire request, Func<Activation, bool> isMovable)
     {
-        var movable = _guests.Values.Where(guest => isMovable(guest.Activation));
+        var movable = _guests.Values.Where(guest => guest.Gate is null && isMovable(guest.Activation));
         foreach (var guest in movable.OrderBy(guest => Math.Max(guest.Activation.BeganMs, guest.Activation.AskedToEndMs)).Take(count))
         {
             guest.Activation.AskedToEndMs = _node.NowMs;
@@ -222,24 +216,56 @@ sealed class Guests
         var stop = StopOf(_context.System.Root, _host.PidOf(activation));
         if (request.HasRowsHeader) stored = stored with { Collections = log.OpenCollections(activation, request.RowsHeader, stop) };
 
+        _host.Start(activation, stored, request.Partition, log, Begin(activation, Respond, pid =>
+        {
+            activation.Pid = pid;
+            Attach(Add(activation, pid), leader, id, log);
+            Publish(activation, stored.Version > 0 ? GrainEventKind.Reactivated : GrainEventKind.Activated, $"placed here by {leader.Address}");
+        }));
+    }
+
+    void StartPlain(string id, HostGrain request, ActivatedClusterKind kind)
+    {
+        var state = request.State;
+        var activation = new Activation(state.Kind, state.Identity, request.Partition, Epoch.From(state.Epoch), _node.NowMs)
+        {
+            IsPlain = true,
+            Survives = _hosts.KeepsPlainSurvivors,
+        };
+        var leader = _attachments.OfLeader(request.Leader);
+        var log = new RemoteGrainLog(_execution, leader, id);
+        var gate = new PlainReplyGate(activation, replica: null, _node);
+        gate.Adopt(log, gate.Close); // The reply that shows its start passes the gate too.
+
+        // The supervisor's report of a failed start is a message of its own, which has no sender.
+        var sender = _context.Sender!;
+        _plain.Start(activation, kind, gate, Begin(activation, failure => _context.Send(sender, new PlacedReply { Failure = failure }), pid =>
+        {
+            _index.Adopted[id] = pid;
+            Attach(Add(activation, pid, gate), leader, id, log);
+            Publish(activation, GrainEventKind.Activated, $"placed here by {leader.Address}");
+        }));
+    }
+
+    /// <summary>Lists an activation that is about to start, and returns the receiver of its outcome.</summary>
+    Action<PID?, Failure?> Begin(Activation activation, Action<Failure?> respond, Action<PID> started)
+    {
         _starting.Add(activation);
         _host.Add(activation, runsHere: true);
-        _host.Start(activation, stored, request.Partition, log, (pid, failure) =>
+        return (pid, failure) =>
         {
             _starting.Remove(activation);
             if (pid is null)
             {
                 _host.Remove(activation);
-                Respond(failure ?? Failures.NotExecuted(ErrorCode.NotAMember, $"node {_node.Name} has ended its activations"));
+                respond(failure ?? Failures.NotExecuted(ErrorCode.NotAMember, $"node {_node.Name} has ended its activations"));
                 return;
             }
 
-            activation.Pid = pid;
             _host.Activated(activation);
-            Attach(Add(activation, pid), leader, id, log);
-            Publish(activation, stored.Version > 0 ? GrainEventKind.Reactivated : GrainEventKind.Activated, $"placed here by {leader.Address}");
-            Respond(null);
-        });
+            started(pid);
+            respond(null);
+        };
     }
 
     void Respond(Failure? failure) => _context.Respond(new PlacedReply { Failure = failure });
@@ -265,8 +291,15 @@ sealed class Guests
         var lost = new Unload(id, DeactivationReason.LeadershipLost, $"its partition's leader at {leader.Address} was lost");
         guest.Leader = new GuestLeader(leader, id, log, leader.Lost.UnsafeRegister(_ => root.Send(self, lost), null));
         guest.ConfirmedMs = _node.NowMs;
-        if (guest is { Activation: { Survives: true } survivor, Gate: null })
+        if (guest.Gate is { } gate)
+        {
+            gate.Adopt(log, () => root.Send(self, lost with { Text = $"its partition's leader at {leader.Address} has dropped it" }));
+            Checks.WatchPlain();
+        }
+        else if (guest.Activation is { Survives: true } survivor)
+        {
             _index.Direct[(survivor.Kind, survivor.Identity)] = new DirectGuest(guest.Pid, guest.Leader);
+        }
     }
 
     void Detach(Guest guest)

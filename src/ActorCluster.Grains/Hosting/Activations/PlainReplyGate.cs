@@ -1,6 +1,7 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
+using ActorCluster.Protocol;
 using Proto;
 
 namespace ActorCluster.Grains.Hosting;
@@ -11,20 +12,22 @@ namespace ActorCluster.Grains.Hosting;
 /// activations, only the newer one replies (guarantee G3), regardless of clock behavior and of how long a node was paused.
 /// </summary>
 /// <param name="activation">The activation.</param>
-/// <param name="replica">The replica of its partition, which this node led when it began.</param>
+/// <param name="replica">The replica of its partition, which this node led when it began, or null if another leader has placed it here.</param>
 /// <param name="node">This node.</param>
-sealed class PlainReplyGate(Activation activation, PartitionReplica replica, NodeContext node)
+sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, NodeContext node)
 {
     static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
 
-    volatile IGrainLog? _adopter;
+    volatile Adopter? _adopter;
     volatile bool _isClosed;
 
     /// <summary>Gets a task that completes when the replies so far have been sent.</summary>
     public Task Sent { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Has a later leader confirm the replies, including those that wait.</summary>
-    public void Adopt(IGrainLog leader) => _adopter = leader;
+    /// <summary>Has a leader confirm the replies, including those that wait.</summary>
+    /// <param name="leader">Its log.</param>
+    /// <param name="dropped">Is called on any thread if that leader no longer lists the activation.</param>
+    public void Adopt(IGrainLog leader, Action dropped) => _adopter = new(leader, dropped);
 
     /// <summary>Stops waiting for a later leader, because none will adopt the activation.</summary>
     public void Close() => _isClosed = true;
@@ -56,10 +59,19 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica replica, Nod
 
     async ValueTask<bool> IsCurrentAsync(CancellationToken deadline)
     {
-        if (_adopter is { } leader) return (await leader.ReadVersionAsync(null, 0, deadline)).Failure is null;
+        if (_adopter is var (leader, dropped))
+        {
+            var (_, denial) = await leader.ReadVersionAsync(null, 0, deadline);
+            if (denial?.Code == ErrorCode.StaleEpoch) dropped();
+            return denial is null;
+        }
+
+        if (replica is null) return false;
 
         // The confirmation may belong to a later term, before which another leader may have replaced the activation.
         var (_, failure) = await replica.ReadAsync(static _ => true, deadline);
         return failure is null && replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
     }
+
+    sealed record Adopter(IGrainLog Leader, Action Dropped);
 }

@@ -6,11 +6,16 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
+using Proto;
+using ActivatedClusterKind = Proto.Cluster.ActivatedClusterKind;
+using Cluster = Proto.Cluster.Cluster;
+using Failure = ActorCluster.Protocol.Failure;
+using MemberState = ActorCluster.Protocol.Membership.MemberState;
 
 namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Finds the nodes that have the code of a kind, and sends requests to them. This class is thread-safe.</summary>
-sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel application)
+sealed class KindHosts(ActorSystem system, NodeContext node, GrainKinds kinds, ApplicationLabel application)
 {
     static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
@@ -42,6 +47,26 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
         if (kinds.Find(kind) is not { } own) return false;
         return !own.IsBuiltIn || Catalog.Find(kind) is null || !Catalog.Applications.Builds.Any(build => build.Find(kind) is not null);
     }
+
+    /// <summary>Returns this node's plain virtual actors of a kind, or null. A replicated kind on any node replaces them.</summary>
+    public ActivatedClusterKind? PlainKind(string kind) =>
+        !IsKnown(kind) && system.Extensions.Get<Cluster>() is { } cluster && cluster.GetClusterKinds().Contains(kind, StringComparer.Ordinal)
+            ? cluster.GetClusterKind(kind)
+            : null;
+
+    /// <summary>Returns the other available members with plain actors of a kind. One that is leaving counts only if no other has them.</summary>
+    public List<Member> PlainHosts(string kind)
+    {
+        if (IsKnown(kind)) return [];
+        var found = Catalog.Available.Where(member => member.Uid != node.State.Self && member.Process.Kinds.Contains(kind)).ToList();
+        return found.FindAll(member => member.State == MemberState.Up) is [_, ..] up ? up : found;
+    }
+
+    /// <summary>Returns whether this node or another available one has plain virtual actors of a kind.</summary>
+    public bool IsPlain(string kind) => PlainKind(kind) is not null || PlainHosts(kind).Count > 0;
+
+    /// <summary>Returns whether a running member lists a kind, and has yet to advertise whether it is replicated there.</summary>
+    public bool MayBeReplicated(string kind) => Catalog.Pending.Any(member => member.IsActive && member.Process.Kinds.Contains(kind));
 
     /// <summary>Returns whether the grains of a kind outlast their leaders.</summary>
     public bool KeepsSurvivors(string kind) => node.Options.KeepsSurvivors && IsInMemory(kind);

@@ -13,6 +13,9 @@ sealed class DirectoryIndex
     /// <summary>The activations by kind and identity. Only hosted kinds have an entry.</summary>
     readonly ConcurrentDictionary<string, ConcurrentDictionary<string, Activation>> _kinds = new(StringComparer.Ordinal);
 
+    /// <summary>The plain virtual actors, which are only listed. Calls do not pass through their leader.</summary>
+    readonly ConcurrentDictionary<Activation, bool> _plain = new();
+
     /// <summary>
     /// Gets the activations on other nodes, by ID. Only those in this map may commit. Each one is removed before the next activation of its grain
     /// begins.
@@ -23,9 +26,17 @@ sealed class DirectoryIndex
     public Activation? Find(string kind, string identity, ulong term) =>
         Find(kind, identity) is { } activation && activation.Epoch.Term >= term ? activation : null;
 
-    public void Add(Activation activation) => OfKind(activation.Kind)[activation.Identity] = activation;
+    public void Add(Activation activation)
+    {
+        if (activation.IsPlain) _plain[activation] = true;
+        else OfKind(activation.Kind)[activation.Identity] = activation;
+    }
 
-    public void Remove(Activation activation) => _kinds.GetValueOrDefault(activation.Kind)?.TryRemove(new(activation.Identity, activation));
+    public void Remove(Activation activation)
+    {
+        if (activation.IsPlain) _plain.TryRemove(activation, out _);
+        else _kinds.GetValueOrDefault(activation.Kind)?.TryRemove(new(activation.Identity, activation));
+    }
 
     /// <summary>Removes an activation that has rejected a call, so that the next call asks the host.</summary>
     public void Remove(string kind, string identity, PID pid)
@@ -36,7 +47,8 @@ sealed class DirectoryIndex
     public Activation? Find(string kind, string identity) =>
         _kinds.TryGetValue(kind, out var active) && active.TryGetValue(identity, out var activation) ? activation : null;
 
-    public IEnumerable<string> IdentitiesOf(string kind) => _kinds.GetValueOrDefault(kind)?.Select(active => active.Key) ?? [];
+    public IEnumerable<string> IdentitiesOf(string kind) => _kinds.GetValueOrDefault(kind)?.Select(active => active.Key)
+        ?? _plain.Select(plain => plain.Key).Where(plain => plain.Kind == kind).Select(plain => plain.Identity);
 
     ConcurrentDictionary<string, Activation> OfKind(string kind) => _kinds.GetOrAdd(kind, static _ => new(StringComparer.Ordinal));
 }

@@ -16,6 +16,9 @@ namespace ActorCluster.Grains.Hosting;
 /// </summary>
 sealed class GrainDirectory : IActivationOutcomes
 {
+    /// <summary>The time after which a lookup gets the location of a plain actor although its node has not confirmed it.</summary>
+    static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+
     readonly IContext _context;
     readonly NodeContext _node;
     readonly KindHosts _hosts;
@@ -25,19 +28,16 @@ sealed class GrainDirectory : IActivationOutcomes
     readonly Guests _guests;
     readonly ReplicatedActivator _replicated;
     readonly SurvivorSearches _survivors;
-    readonly PlainActivator _plain;
+    readonly PlainActors _plain;
 
     /// <summary>The <see cref="ActivationHost"/> has the limits, so this table needs none.</summary>
     readonly ActivationTable _table = new(int.MaxValue);
 
     readonly Dictionary<Activation, List<PID>> _waiting = [];
 
-    /// <summary>The plain actors on this node, including those that have become guests.</summary>
-    readonly Dictionary<string, (Activation Activation, PlainReplyGate Gate)> _plainByPid = new(StringComparer.Ordinal);
-
     public GrainDirectory(
         IContext context, NodeContext node, KindHosts hosts, DirectoryIndex index, GrainFinder finder, ActivationHost host, Guests guests,
-        ReplicatedActivator replicated, SurvivorSearches survivors)
+        ReplicatedActivator replicated, SurvivorSearches survivors, PlainActors plain)
     {
         _context = context;
         _node = node;
@@ -48,7 +48,7 @@ sealed class GrainDirectory : IActivationOutcomes
         _guests = guests;
         _replicated = replicated;
         _survivors = survivors;
-        _plain = new PlainActivator(node, this, PlainStarted);
+        _plain = plain;
         Singletons = new Singletons(context, node, hosts, _table);
     }
 
@@ -105,26 +105,6 @@ sealed class GrainDirectory : IActivationOutcomes
         End(ended.Activation, ended.What, ended.Reason);
     }
 
-    /// <summary>Handles the stop of a watched actor.</summary>
-    public void Terminated(PID actor)
-    {
-        if (!_plainByPid.Remove(actor.Id, out var plain)) return;
-        var ended = _host.IsPassivating(plain.Activation)
-            ? new ActivationEnded(plain.Activation, GrainEventKind.Passivated, "idle")
-            : new ActivationEnded(plain.Activation, GrainEventKind.Deactivated, "it stopped");
-
-        // Its last replies need a leader that still lists it. This system message also overtakes the activation's own report, which carries the
-        // reason, so queue behind that message.
-        _context.ReenterAfter(plain.Gate.Sent, () => _context.Send(_context.Self, ended));
-    }
-
-    public void StartFailed(Activation plain, Exception reason)
-    {
-        _context.System.Root.Stop(_host.PidOf(plain));
-        _node.FaultLog.Threw(plain.Kind, plain.Identity, "its activation", reason);
-        Failed(plain, GrainInstanceFactory.FailureOf(plain, reason));
-    }
-
     /// <returns>Whether the grain had an activation.</returns>
     public bool Deactivate(string kind, string identity)
     {
@@ -157,12 +137,8 @@ sealed class GrainDirectory : IActivationOutcomes
         }
 
         _host.Activated(activation);
-        if (activation.PlacedOn is not null || _finder.IsReplicated(activation.Kind))
-        {
-            activation.Pid = pid;
-            if (AdoptedPlain(activation) is null) _index.Add(activation);
-        }
-
+        if (activation.PlacedOn is not null || !activation.IsPlain) activation.Pid = pid;
+        _index.Add(activation);
         Publish(activation, what, reason);
         if (!_waiting.Remove(activation, out var waiting)) return;
         var found = Found(activation);
@@ -175,27 +151,15 @@ sealed class GrainDirectory : IActivationOutcomes
         Forget(activation, GrainEventKind.ActivationFailed, failure.Message, failure);
     }
 
-    void PlainStarted(Activation activation, PID pid, PlainReplyGate gate)
-    {
-        if (activation.State == ActivationState.Activating)
-        {
-            // Only plain actors are watched. A watch costs memory, and a replicated grain reports its own end.
-            _plainByPid[pid.Id] = (activation, gate);
-            _context.Watch(pid);
-        }
+    PlacedActivation? PlacedPlain(Activation activation) =>
+        activation is { IsPlain: true, PlacedOn: not null } ? _index.Placed.GetValueOrDefault(activation.Address.Id) : null;
 
-        Activated(activation, pid, GrainEventKind.Activated, "requested");
-    }
-
-    PlacedActivation? AdoptedPlain(Activation activation) =>
-        activation.PlacedOn is not null && _index.Placed.GetValueOrDefault(activation.Address.Id) is { IsPlain: true } placed ? placed : null;
-
-    Located Found(Activation activation) => AdoptedPlain(activation) is { } plain ? _finder.Found(plain) : _finder.Found(activation);
+    Located Found(Activation activation) => PlacedPlain(activation) is { } plain ? _finder.Found(plain) : _finder.Found(activation);
 
     /// <summary>Stops an activation whose leadership has ended, or keeps it as a guest if it is a survivor on this node.</summary>
     void Release(Activation activation)
     {
-        var gate = activation.Pid is null ? _plainByPid.GetValueOrDefault(activation.Address.Id).Gate : null;
+        var gate = activation.Pid is null ? _plain.GateOf(activation) : null;
         if (activation is { Survives: true, PlacedOn: null } && (activation.Pid is not null || gate is not null))
         {
             _index.Remove(activation);
@@ -210,27 +174,25 @@ sealed class GrainDirectory : IActivationOutcomes
     void Activate(PID sender, Locate locate, PartitionView partition, int waits)
     {
         var activation = _table.Find(locate.Kind, locate.Identity);
+        if (activation is { IsPlain: true } && _hosts.IsKnown(locate.Kind))
+        {
+            _host.Stop(activation, DeactivationReason.Moved);
+            End(activation, GrainEventKind.Deactivated, "a deployment has made its kind replicated");
+            activation = null;
+        }
+
         if (activation is { State: ActivationState.Active })
         {
-            // Verify a caller's report that the activation is gone, because a broken connection looks the same to the caller.
-            var isAlive = locate.Refused is null || Epoch.From(locate.Refused) < activation.Epoch || HasActor(activation);
-            if (isAlive)
+            if (HasActor(activation))
             {
                 if (!locate.Peek) activation.Used(_node.NowMs);
-                if (activation.Pid is { } pid)
-                {
-                    // Only its own node can verify that for an adopted plain actor. The proxy asks it, and ends if the actor is gone.
-                    if (AdoptedPlain(activation) is null) _index.Add(activation);
-                    else if (locate.Refused is not null) _context.Send(pid, new Passivate(long.MaxValue, "a caller did not reach it"));
-                }
-
-                _context.Respond(Found(activation));
+                _index.Add(activation);
+                if (PlacedPlain(activation) is { } plain && !locate.Peek) Probe(plain, locate, waits);
+                else _context.Respond(Found(activation));
                 return;
             }
 
-            // The proxy's own report may be behind this lookup, and its node may still have the grain.
-            _survivors.Ended(activation, mayLiveOn: true);
-            End(activation, GrainEventKind.Deactivated, "its actor no longer exists");
+            EndMissing(activation);
             activation = null;
         }
 
@@ -239,19 +201,45 @@ sealed class GrainDirectory : IActivationOutcomes
         else Wait(sender, activation);
     }
 
+    /// <summary>Responds after the node of a plain actor has confirmed it. A one-way message to an actor that has stopped would be lost.</summary>
+    void Probe(PlacedActivation plain, Locate locate, int waits)
+    {
+        var activation = plain.Activation;
+        var request = new PlacedGrain { Id = activation.Address.Id, IsAdopted = true, IsPlain = true, Unload = new() { IdleMs = long.MaxValue } };
+        _context.ReenterAfter(plain.Host!.AskAsync(request, ProbeTimeout).AsTask(), async done =>
+        {
+            if ((await done).Message?.PlacedReply?.Failure?.Code == ErrorCode.StaleEpoch) EndMissing(activation);
+            if (activation.State == ActivationState.Active) _context.Respond(Found(activation));
+            else Locate(locate, waits);
+        });
+    }
+
+    /// <summary>Ends an activation whose own report is still to come. Its node may still have the grain, and wait for an adoption.</summary>
+    void EndMissing(Activation activation)
+    {
+        _survivors.Ended(activation, mayLiveOn: true);
+        if (HasActor(activation)) _host.Stop(activation, DeactivationReason.LeadershipLost);
+        End(activation, GrainEventKind.Deactivated, "its actor no longer exists");
+    }
+
     void Begin(PID sender, Locate locate, PartitionView partition, int waits)
     {
-        var hasCode = _hosts.HasCode(locate.Kind);
+        var isPlain = !_hosts.IsKnown(locate.Kind);
+        if (isPlain && _hosts.MayBeReplicated(locate.Kind))
+        {
+            Reject(Failures.NotExecuted(ErrorCode.NotAMember, $"a node with kind '{locate.Kind}' has not advertised its code yet"));
+            return;
+        }
 
-        // Proto.Cluster also lists the built-in kind that an application node has replaced.
-        var plain = _finder.IsReplicated(locate.Kind) ? null : _finder.PlainKind(locate.Kind);
-        var runsHere = hasCode || plain is not null;
+        var plain = _hosts.PlainKind(locate.Kind);
+        var runsHere = plain is not null || _hosts.HasCode(locate.Kind);
         if (!_host.HasRoom(runsHere, waits, () => Locate(locate, waits + 1), Reject)) return;
 
         var activation = _table.Begin(locate.Kind, locate.Identity, partition.Id, _node.NowMs);
+        activation.IsPlain = isPlain;
         _host.Add(activation, runsHere);
         _waiting[activation] = [sender];
-        if (plain is not null) _replicated.AdoptPlain(activation, partition, this, () => _plain.Begin(_context, activation, plain, partition));
+        if (isPlain) _replicated.BeginPlain(activation, partition, plain, this);
         else _replicated.Begin(activation, partition, locate.Caller, this);
     }
 
@@ -288,7 +276,6 @@ sealed class GrainDirectory : IActivationOutcomes
         _host.Remove(activation);
         _survivors.Ended(activation, mayLiveOn: false);
         if (activation.PlacedOn is not null) _index.Placed.TryRemove(activation.Address.Id, out _);
-        if (_plainByPid.Count > 0) _plainByPid.Remove(activation.Address.Id);
         Publish(activation, what, reason);
         if (what == GrainEventKind.Deactivated && _hosts.OptionsOf(activation.Kind).IsSingleton) Singletons.KeepLater(activation.Kind);
         if (!_waiting.Remove(activation, out var waiting)) return;

@@ -26,7 +26,7 @@ sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds,
         }
 
         if (node.State.Unready() is { } unready) return unready;
-        if (locate.Kind != WellKnownNames.KvKind && !hosts.IsKnown(locate.Kind) && PlainKind(locate.Kind) is null)
+        if (locate.Kind != WellKnownNames.KvKind && !hosts.IsKnown(locate.Kind) && !hosts.IsPlain(locate.Kind))
             return DeploymentFailures.Of(
                 ErrorCode.UnknownKind,
                 $"kind '{locate.Kind}' is not registered on node {node.Name}; registered kinds: {string.Join(", ", KnownKinds())}. "
@@ -58,13 +58,13 @@ sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds,
         return found;
     }
 
-    /// <summary>Returns the location of an adopted plain actor. It has the epoch in the actor's name, by which callers report a failure.</summary>
+    /// <summary>Returns the location of a placed plain actor. It has the epoch in the actor's name, by which callers report a failure.</summary>
     public Located Found(PlacedActivation plain)
     {
         var found = Found(plain.Activation);
         (found.Address, found.Id) = (plain.Host!.Address, plain.ActorId);
         if (GrainAddress.TryParse(plain.ActorId, out var actor, out _)) found.Epoch = actor.Epoch.ToMessage();
-        found.Why = $"it began on {found.Node}, which led partition {found.Partition} then; {node.Name} leads it now";
+        found.Why = $"it began on {found.Node}, and stays there; {node.Name} leads partition {found.Partition}, which owns its identity";
         return found;
     }
 
@@ -113,15 +113,8 @@ sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds,
         }
     }
 
-    /// <summary>Returns whether a kind is replicated, on this node or on another one. A plain kind of this node hides that of another node.</summary>
-    public bool IsReplicated(string kind) => kinds.Contains(kind) || (hosts.IsKnown(kind) && PlainKind(kind) is null);
-
-    /// <summary>Returns the plain virtual actor kind with the given name, or null if there is none.</summary>
-    public ActivatedClusterKind? PlainKind(string kind)
-    {
-        var cluster = system.Extensions.Get<Cluster>();
-        return cluster is not null && cluster.GetClusterKinds().Contains(kind, StringComparer.Ordinal) ? cluster.GetClusterKind(kind) : null;
-    }
+    /// <summary>Returns whether a kind is replicated, on this node or on another one.</summary>
+    public bool IsReplicated(string kind) => hosts.IsKnown(kind);
 
     IEnumerable<string> KnownKinds() =>
         hosts.Names.Concat(system.Extensions.Get<Cluster>()?.GetClusterKinds() ?? []).Append(WellKnownNames.KvKind).Distinct(StringComparer.Ordinal)

@@ -90,14 +90,32 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
 
             // Another build may know a type in the state that this one lacks.
             if (refused is { Code: ErrorCode.ActivationFailed, AwaitsDeployment: false }) return (null, refused);
-
-            // The activation may exist on that node, now or later, so only an activation with a new epoch may be tried elsewhere.
-            if (refused.Outcome == OutcomeKind.Unknown)
-                return (null, Failures.NotExecuted(
-                    ErrorCode.NotLeader,
-                    $"{chosen.Name} did not confirm the activation of {activation.Address}: {refused.Message}"));
+            if (refused.Outcome == OutcomeKind.Unknown) return (null, Unconfirmed(chosen, activation, refused));
         }
     }
+
+    /// <summary>Starts a plain virtual actor on one of some nodes. The result is that of <see cref="PlaceAsync"/>.</summary>
+    public async Task<(Member? Host, Failure? Failure)> PlacePlainAsync(List<Member> candidates, PlacedActivation placed, uint root, bool mayRunHere)
+    {
+        var activation = placed.Activation;
+        Failure? refused = null;
+
+        // Its node lists it like an adopted one, so a leader can tell when it waits for an adoption.
+        (placed.IsAdopted, placed.ActorId) = (true, activation.Address.Id);
+        foreach (var chosen in BuildCatalog.Rank(candidates, activation.Identity))
+        {
+            refused = await ActivateAsync(chosen, placed, HostRequest(placed, root, StoredGrain.New, formerKind: null));
+            if (refused is null) return (chosen, null);
+            if (refused.Code == ErrorCode.ActivationFailed) return (null, refused);
+            if (refused.Outcome == OutcomeKind.Unknown) return (null, Unconfirmed(chosen, activation, refused));
+        }
+
+        return (null, mayRunHere ? null : refused ?? Failures.NotExecuted(ErrorCode.NotAMember, $"no available node has kind '{activation.Kind}'"));
+    }
+
+    /// <summary>The activation may exist on that node, now or later, so only an activation with a new epoch may be tried elsewhere.</summary>
+    static Failure Unconfirmed(Member chosen, Activation activation, Failure unknown) =>
+        Failures.NotExecuted(ErrorCode.NotLeader, $"{chosen.Name} did not confirm the activation of {activation.Address}: {unknown.Message}");
 
     async Task<Failure?> ActivateAsync(Member chosen, PlacedActivation placed, PlacedGrain request)
     {
@@ -232,6 +250,6 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
             },
         };
         if (stored.Collections is { } collections) request.RowsHeader = collections.Source.Header;
-        return new PlacedGrain { Id = activation.Address.Id, Host = request };
+        return new PlacedGrain { Id = activation.Address.Id, Host = request, IsPlain = activation.IsPlain };
     }
 }

@@ -23,9 +23,9 @@ sealed class PlacedActivation(Activation activation, LocalGrainLog log, LentColl
     /// <summary>Gets or sets whether that node continues an in-memory grain of an earlier activation. It can then be the leader's own node.</summary>
     public bool IsAdopted { get; set; }
 
-    /// <summary>Gets whether it is a plain virtual actor, which runs on another node only because it was adopted there.</summary>
-    public bool IsPlain { get; init; }
+    /// <summary>Gets whether it is a plain virtual actor.</summary>
+    public bool IsPlain => activation.IsPlain;
 
-    /// <summary>Gets or sets the name that an adopted plain actor keeps. Callers send to that actor directly, and never to its proxy.</summary>
+    /// <summary>Gets or sets the name of a plain actor, which adoptions do not change. Callers send to it directly, and never to its proxy.</summary>
     public string ActorId { get; set; } = "";
 }

@@ -80,6 +80,9 @@ sealed class PlacedGrainActor(
             case GrainCall call:
                 Forward(context, CheckedCall.Strip(call, context.Headers));
                 break;
+            case Proto.Cluster.GrainRequestMessage request:
+                Forward(context, ProtoClusterCalls.CallOf(request));
+                break;
             case IMessage message:
                 Forward(context, new GrainCall { MessageType = message.Descriptor.FullName, Message = message.ToByteString() });
                 break;

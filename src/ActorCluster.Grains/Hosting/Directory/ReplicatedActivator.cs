@@ -6,7 +6,9 @@ using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Membership;
 using Proto;
+using ActivatedClusterKind = Proto.Cluster.ActivatedClusterKind;
 using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Grains.Hosting;
@@ -22,12 +24,12 @@ interface IActivationOutcomes
 }
 
 /// <summary>
-/// Activates the replicated grains of the partitions that this node leads. It reads the grain, finds its node, and has the
+/// Activates the virtual actors of the partitions that this node leads. It reads the grain, finds its node, and has the
 /// <see cref="ActivationHost"/> there start it: on this node with a method call, and on any other through an <see cref="Attachment"/>.
 /// </summary>
 sealed class ReplicatedActivator(
     IContext context, NodeContext node, ExecutionServices execution, GrainKinds kinds, KindHosts hosts, ActivationHost host, GrainPlacer placer,
-    SurvivorSearches survivors, DirectoryIndex directory, HostLosses losses, IGrainLocks locks)
+    SurvivorSearches survivors, DirectoryIndex directory, HostLosses losses, IGrainLocks locks, PlainActors plain)
 {
     public static Failure NoReplica(NodeContext node, PartitionView partition) =>
         Failures.NotExecuted(ErrorCode.NotLeader, $"node {node.Name} holds no replica of partition {partition.Id}");
@@ -68,30 +70,57 @@ sealed class ReplicatedActivator(
         });
     }
 
-    /// <summary>Adopts the plain virtual actor that an earlier leader has left on any node.</summary>
+    /// <summary>Adopts the plain virtual actor that an earlier leader has left on any node, or starts a new one.</summary>
     /// <param name="activation">The activation.</param>
     /// <param name="partition">Its partition.</param>
-    /// <param name="outcomes">Receives the adopted activation or the failure.</param>
-    /// <param name="otherwise">Starts a new actor, once no earlier one can continue.</param>
-    public void AdoptPlain(Activation activation, PartitionView partition, IActivationOutcomes outcomes, Action otherwise)
+    /// <param name="kind">Its kind, or null if only other nodes have that.</param>
+    /// <param name="outcomes">Receives the result.</param>
+    public void BeginPlain(Activation activation, PartitionView partition, ActivatedClusterKind? kind, IActivationOutcomes outcomes)
     {
-        if (!hosts.KeepsPlainSurvivors || node.State.Replica(partition.Group) is not { } replica)
+        if (node.State.Replica(partition.Group) is not { } replica)
         {
-            otherwise();
+            outcomes.Failed(activation, NoReplica(node, partition));
             return;
         }
 
-        activation.Survives = true;
+        activation.Survives = hosts.KeepsPlainSurvivors;
+        var start = new Start(activation, partition.Root, StoredGrain.New, new LocalGrainLog(replica, activation), "", null, outcomes);
+        if (!activation.Survives)
+        {
+            CreatePlain(start, partition, kind);
+            return;
+        }
+
         var deadline = node.Deadlines.After(node.Options.ActivationTimeout);
         var read = replica.ReadAsync(activation.Identity, static machine => machine.Part<GrainStatePart>().SurvivorFences, deadline);
         context.ReenterAfter(read.AsTask(), async done =>
         {
             var (fences, failure) = await done;
             if (activation.State != ActivationState.Activating) return;
-            var start = new Start(activation, partition.Root, StoredGrain.New, new LocalGrainLog(replica, activation), "", null, outcomes);
             if (failure is not null) outcomes.Failed(activation, failure);
-            else Place(start, placed => survivors.AdoptAsync(placed, fences!), otherwise, isPlain: true);
+            else Place(start, placed => survivors.AdoptAsync(placed, fences!), otherwise: () => CreatePlain(start, partition, kind));
         });
+    }
+
+    /// <summary>
+    /// Starts a new plain actor. It stays on its node for life, so it starts on the one that is meant to lead its partition. Otherwise, the first
+    /// leaders after a cold start would keep most actors.
+    /// </summary>
+    void CreatePlain(Start start, PartitionView partition, ActivatedClusterKind? kind)
+    {
+        var activation = start.Activation;
+        var candidates = hosts.PlainHosts(activation.Kind);
+        if (kind is not null)
+        {
+            candidates.RemoveAll(member =>
+                member.Uid != partition.PreferredLeader || member is not { State: MemberState.Up, IsImpaired: false }
+                || survivors.IsFenced(activation, member));
+        }
+
+        if (kind is not null && candidates.Count == 0) StartPlainHere();
+        else Place(start, placed => placer.PlacePlainAsync(candidates, placed, start.Root, mayRunHere: kind is not null), StartPlainHere);
+
+        void StartPlainHere() => plain.Start(activation, kind!, new PlainReplyGate(activation, start.Log.Replica, node), start.Report);
     }
 
     /// <summary>Resolves the lock that an earlier activation has left. No activation begins on a locked grain, whose state is not known.</summary>
@@ -134,22 +163,18 @@ sealed class ReplicatedActivator(
     {
         var activation = start.Activation;
         host.Add(activation, runsHere: true);
-        host.Start(activation, start.Stored, start.Root, start.Log, (pid, failure) =>
-        {
-            if (pid is not null) start.Outcomes.Activated(activation, pid, start.Event, "requested");
-            else if (failure is not null) start.Outcomes.Failed(activation, failure);
-        });
+        host.Start(activation, start.Stored, start.Root, start.Log, start.Report);
     }
 
     /// <summary>Lets a function find the node of an activation, and continues with <paramref name="otherwise"/> if it finds none.</summary>
-    void Place(Start start, Func<PlacedActivation, Task<(Member? Host, Failure? Failure)>> find, Action otherwise, bool isPlain = false)
+    void Place(Start start, Func<PlacedActivation, Task<(Member? Host, Failure? Failure)>> find, Action otherwise)
     {
         // Register the activation before another node hosts it, because its first turn may commit before that node's response arrives. The entry is
         // removed when the activation ends.
         var activation = start.Activation;
         activation.PlacedOn = "";
         var collections = start.Stored.Collections?.Source.Rows is { } rows ? new LentCollections(rows, activation, node) : null;
-        var placed = directory.Placed[activation.Address.Id] = new PlacedActivation(activation, start.Log, collections) { IsPlain = isPlain };
+        var placed = directory.Placed[activation.Address.Id] = new PlacedActivation(activation, start.Log, collections);
         context.ReenterAfter(find(placed), async finding =>
         {
             var (member, failure) = await finding;
@@ -196,5 +221,12 @@ sealed class ReplicatedActivator(
         Activation Activation, uint Root, StoredGrain Stored, LocalGrainLog Log, string Caller, string? FormerKind, IActivationOutcomes Outcomes)
     {
         public GrainEventKind Event => Stored.Version > 0 ? GrainEventKind.Reactivated : GrainEventKind.Activated;
+
+        /// <summary>Reports the outcome of a start on this node.</summary>
+        public void Report(PID? pid, Failure? failure)
+        {
+            if (pid is not null) Outcomes.Activated(Activation, pid, Event, "requested");
+            else if (failure is not null) Outcomes.Failed(Activation, failure);
+        }
     }
 }

@@ -54,6 +54,12 @@ sealed class SurvivorSearch(NodeContext node, KindHosts hosts, Attachments attac
 
     bool HasInMemoryBuilds => hosts.Catalog.Applications.Builds.Any(build => build.HasInMemoryKinds);
 
+    /// <summary>Returns whether a node has failed to respond to this leader.</summary>
+    public bool IsFenced(Member host)
+    {
+        lock (_gate) return _fences.Of(host) > Epoch.None;
+    }
+
     /// <summary>Notes that a node may still have an activation that has ended here, so that the next activation adopts it.</summary>
     public void NoteUnconfirmed(Activation activation, Member host)
     {

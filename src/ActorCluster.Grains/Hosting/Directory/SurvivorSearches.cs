@@ -37,6 +37,9 @@ sealed class SurvivorSearches(NodeContext node, KindHosts hosts, Attachments att
     /// <inheritdoc cref="SurvivorSearch.HasFencedApplications"/>
     public bool HasFencedApplications(Activation activation) => _searches.GetValueOrDefault(activation.Partition)?.HasFencedApplications == true;
 
+    /// <inheritdoc cref="SurvivorSearch.IsFenced"/>
+    public bool IsFenced(Activation activation, Member host) => _searches.GetValueOrDefault(activation.Partition)?.IsFenced(host) == true;
+
     public void Placed(Activation activation, Member host) => _places[activation] = host;
 
     /// <param name="activation">An activation that has ended.</param>

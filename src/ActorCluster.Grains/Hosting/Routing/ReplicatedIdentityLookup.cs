@@ -32,6 +32,8 @@ public sealed class GrainActivationException(ClusterIdentity identity, Failure f
 /// </summary>
 sealed class ReplicatedIdentityLookup : IIdentityLookup
 {
+    static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
+
     readonly Lock _gate = new();
     readonly KeyspaceState _state;
     readonly TimeProvider _time;
@@ -95,11 +97,25 @@ sealed class ReplicatedIdentityLookup : IIdentityLookup
         lock (_gate) return _table.ResolvePid(text, NowMs);
     }
 
+    /// <summary>
+    /// Asks the leader, because a cached actor may have stopped, and a one-way message to it would be lost. It waits for a partition without a
+    /// leader, for up to the request timeout.
+    /// </summary>
     /// <exception cref="GrainActivationException">The virtual actor cannot be activated, and a retry would not help.</exception>
     public async Task<PID?> GetAsync(ClusterIdentity clusterIdentity, CancellationToken ct)
     {
-        var (pid, failure) = await FindAsync(clusterIdentity, _system?.Address ?? "", caches: true, ct);
-        return failure is not null && IsFinal(failure.Code) ? throw new GrainActivationException(clusterIdentity, failure) : pid;
+        var deadline = _deadlines.After(_options.RequestTimeout);
+        while (true)
+        {
+            var (pid, failure) = await LocateAsync(clusterIdentity, _system?.Address ?? "", caches: true, ct);
+            var isLate = deadline.IsCancellationRequested || ct.IsCancellationRequested || _system!.Shutdown.IsCancellationRequested;
+
+            // The leader can learn of a node that brings a kind later than that node's first callers.
+            var mayLearn = failure?.Code == ErrorCode.UnknownKind && !isLate && IsListed(clusterIdentity.Kind);
+            if (failure is not null && IsFinal(failure.Code) && !mayLearn) throw new GrainActivationException(clusterIdentity, failure);
+            if (pid is not null || isLate) return pid;
+            await Task.Delay(RetryPause, _time, CancellationToken.None);
+        }
     }
 
     /// <summary>Finds an activation, or has the leader create one.</summary>
@@ -110,6 +126,13 @@ sealed class ReplicatedIdentityLookup : IIdentityLookup
     /// <returns>The activation's PID, or the failure if it is known.</returns>
     internal async Task<(PID? Pid, Failure? Failure)> FindAsync(ClusterIdentity clusterIdentity, string caller, bool caches, CancellationToken ct)
     {
+        ResolveResult known;
+        lock (_gate) known = _table.Resolve(clusterIdentity.Kind, clusterIdentity.Identity, NowMs);
+        return known.IsReady ? (PID.FromAddress(known.Path!.Authority, known.Path.Id), null) : await LocateAsync(clusterIdentity, caller, caches, ct);
+    }
+
+    async Task<(PID? Pid, Failure? Failure)> LocateAsync(ClusterIdentity clusterIdentity, string caller, bool caches, CancellationToken ct)
+    {
         var system = _system ?? throw new InvalidOperationException("the cluster has not been started");
         var (kind, identity) = (clusterIdentity.Kind, clusterIdentity.Identity);
         if (kind == WellKnownNames.KvKind && KvGrain(system, identity) is { } kv) return (kv, null);
@@ -117,8 +140,6 @@ sealed class ReplicatedIdentityLookup : IIdentityLookup
         var locate = new Locate { Kind = kind, Identity = identity, Caller = caller };
         lock (_gate)
         {
-            var known = _table.Resolve(kind, identity, NowMs);
-            if (known.IsReady) return (PID.FromAddress(known.Path!.Authority, known.Path.Id), null);
             if (_refused.Remove((kind, identity), out var refused)) locate.Refused = refused.ToMessage();
         }
 
@@ -154,6 +175,9 @@ sealed class ReplicatedIdentityLookup : IIdentityLookup
     }
 
     long NowMs => (long)_time.GetElapsedTime(_start).TotalMilliseconds;
+
+    bool IsListed(string kind) =>
+        _state.Members.Members.Values.Any(member => member.State != Protocol.Membership.MemberState.Removed && member.Process.Kinds.Contains(kind));
 
     PID? KvGrain(ActorSystem system, string key)
     {

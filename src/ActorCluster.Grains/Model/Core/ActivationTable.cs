@@ -54,6 +54,9 @@ sealed class Activation(string kind, string identity, uint partition, Epoch epoc
     /// <summary>The address of the member that runs a remote in-memory grain and takes its calls directly, or null.</summary>
     internal string? DirectAddress { get; set; }
 
+    /// <summary>Whether it is a plain virtual actor.</summary>
+    internal bool IsPlain { get; set; }
+
     /// <summary>Whether it is an in-memory grain that continues when its partition gets another leader, splits or merges.</summary>
     internal bool Survives { get; set; }
 

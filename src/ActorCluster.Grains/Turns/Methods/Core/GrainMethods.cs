@@ -22,6 +22,9 @@ public sealed class GrainMethods
     readonly Dictionary<string, GrainHandler> _handlers = new(StringComparer.Ordinal);
     readonly List<string> _missing = [];
 
+    /// <summary>The methods of a protobuf service, by the keys that <see cref="KeyAt"/> gives them.</summary>
+    readonly Dictionary<string, string> _byPosition = new(StringComparer.Ordinal);
+
     internal GrainMethods(Type @class)
     {
         _class = @class;
@@ -54,6 +57,9 @@ public sealed class GrainMethods
     /// </summary>
     internal GrainHandler? Find(string key) => _handlers.GetValueOrDefault(key) ?? _resolved.GetValueOrDefault(key) ?? Resolve(key);
 
+    /// <summary>Returns the key of a service's method for a caller that knows only its position and its message, as Proto.Cluster's do.</summary>
+    internal static string KeyAt(int position, string message) => $"#{position}({message})";
+
     /// <summary>Returns the keys and shapes that a method has in the base interfaces from which it is inherited.</summary>
     internal IEnumerable<(MethodKey Key, MethodShape Shape)> BasesOf(MethodShape method) =>
         from known in _keys
@@ -77,6 +83,7 @@ public sealed class GrainMethods
         where TMessage : notnull
         where TReply : notnull
     {
+        _byPosition[KeyAt(_byPosition.Count, method.Message.Name)] = method.Name;
         var (atOnce, waiting) = (Override(typeof(TGrain), name), Override(typeof(TGrain), name + "Async"));
         if (atOnce is not null && waiting is not null)
             throw new InvalidOperationException($"{_class.Name} overrides both {name} and {name}Async; override only one of them");
@@ -146,6 +153,7 @@ public sealed class GrainMethods
 
     GrainHandler? Resolve(string name)
     {
+        if (_byPosition.TryGetValue(name, out var key)) return _handlers.GetValueOrDefault(key);
         var resolved = UpcastNames.Split(name) is var (declaring, method)
             ? Find(method) is { } visible ? Hidden.Find(visible, declaring) : null
             : Hidden.OfBases.GetValueOrDefault(name) ?? Match(name);
