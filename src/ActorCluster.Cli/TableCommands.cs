@@ -22,11 +22,12 @@ sealed class TableCommands
         new("--table-name", "-t") { Description = "name of the table; here -t means this option, not --timeout", HelpName = "NAME", Required = true };
     readonly Option<string> _partitionName = new("--partition-key-name")
     {
-        Description = "name of the partition key attribute; append :N for a number or :B for binary",
+        Description = "name of the partition key attribute; append :N for a number, :B for binary, or :DateTime, :DateTimeOffset or :TimeSpan",
         HelpName = "NAME",
         DefaultValueFactory = _ => "pk",
     };
-    readonly Option<string?> _sortName = new("--sort-key-name") { Description = "name of the sort key attribute", HelpName = "NAME" };
+    readonly Option<string?> _sortName =
+        new("--sort-key-name") { Description = "name of the sort key attribute, in the same form", HelpName = "NAME" };
     readonly Option<string> _item = new("--item-data", "-d") { Description = "the item as a JSON object", HelpName = "JSON", Required = true };
     readonly Option<string> _partition =
         new("--partition-key", "-p") { Description = "partition key of the item", HelpName = "VALUE", Required = true };

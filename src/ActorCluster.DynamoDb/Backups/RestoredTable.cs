@@ -48,7 +48,7 @@ static class RestoredTable
         {
             Name = request.Text("TargetTableName"),
             Status = TableStatus.Creating,
-            Definition = new TableDefinition { Key = like.Definition.Key.Clone() },
+            Definition = new TableDefinition { Key = like.Definition.Key.Clone(), Form = like.Definition.Form },
             Settings = new TableSettings
             {
                 IsInfrequent = had.IsInfrequent,

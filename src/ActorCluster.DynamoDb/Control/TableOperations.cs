@@ -37,7 +37,7 @@ sealed class TableOperations(DynamoDbService service)
     async ValueTask<Answer> CreateAsync(JsonElement request)
     {
         var wanted = NewTable.Of(request, NowMs);
-        if (await Admin.CreateAsync(wanted, default) is not { } created)
+        if (await Admin.CreateInLatestFormAsync(wanted, default) is not { } created)
             throw ApiException.Modelled("ResourceInUseException", $"Table already exists: {wanted.Name}");
         return json => new TableDescription(created, [], "CREATING").Write(json, "TableDescription");
     }

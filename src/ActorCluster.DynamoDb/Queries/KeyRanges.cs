@@ -81,7 +81,7 @@ sealed record KeyRanges(Item Partition, IReadOnlyList<KeyTerm> First, KeyTerm? L
             if (term is null) continue;
             CheckValue(part, index, term.Value);
             if (term.Highest is not null) CheckValue(part, index, term.Highest);
-            asked.Add(term);
+            asked.Add(term with { Order = part.Order });
         }
 
         return asked;
@@ -101,10 +101,8 @@ sealed record KeyRanges(Item Partition, IReadOnlyList<KeyTerm> First, KeyTerm? L
     public PositionRange From(byte[] start)
     {
         var writer = new KeyWriter().AddRaw(start);
-        foreach (var term in First) writer.Add(term.Value);
-        return Last is null
-            ? SortRange.Of(writer.ToArray(), SortCondition.Any)
-            : SortRange.Of(writer.ToArray(), Last.Condition, Last.Value, Last.Highest);
+        foreach (var term in First) writer.Add(term.Value, term.Order);
+        return Last?.From(writer.ToArray()) ?? SortRange.Of(writer.ToArray(), SortCondition.Any);
     }
 
     static void CheckValue(KeyAttribute part, TableIndex? index, AttributeValue value)

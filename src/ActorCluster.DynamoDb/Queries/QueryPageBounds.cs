@@ -25,7 +25,7 @@ sealed class QueryPageBounds(TableDefinition table, TableIndex? index, KeyRanges
         if (_terms.Any(t => !Holds(t, key.Find(t.Name)!) || (t.Condition != SortCondition.Equal && IsLast(t, key))))
             throw ApiException.Validation("The provided starting key does not match the range key predicate");
         if (index is null && table.Key.Sort.Count == 0) throw ApiException.Validation("The provided exclusive start key is invalid");
-        if (!ranges.Partition.Names.All(n => ranges.Partition.Find(n)!.Equals(key.Find(n))))
+        if (!(index?.Key ?? table.Key).Partition.All(part => part.Order.AreEqual(ranges.Partition.Find(part.Name)!, key.Find(part.Name)!)))
         {
             throw ApiException.Validation(_terms.Length > 0
                 ? "The query can return at most one row and cannot be restarted"
@@ -53,13 +53,15 @@ sealed class QueryPageBounds(TableDefinition table, TableIndex? index, KeyRanges
         _ => false,
     };
 
-    static bool IsAt(AttributeValue bound, KeyTerm term, Item key) => AttributeValues.Order(key.Find(term.Name)!, bound) == 0;
+    static bool IsAt(AttributeValue bound, KeyTerm term, Item key) => term.Order.Compare(key.Find(term.Name)!, bound) == 0;
 
     static bool Holds(KeyTerm term, AttributeValue value)
     {
         if (term.Condition == SortCondition.BeginsWith)
-            return value.HasS ? value.S.StartsWith(term.Value.S, StringComparison.Ordinal) : value.B.Span.StartsWith(term.Value.B.Span);
-        var order = AttributeValues.Order(value, term.Value);
+            return value.HasS
+                ? term.Order.SortTextOf(value.S).StartsWith(term.Value.S, StringComparison.Ordinal)
+                : value.B.Span.StartsWith(term.Value.B.Span);
+        var order = term.Order.Compare(value, term.Value);
         return term.Condition switch
         {
             SortCondition.Equal => order == 0,
@@ -67,7 +69,7 @@ sealed class QueryPageBounds(TableDefinition table, TableIndex? index, KeyRanges
             SortCondition.LessOrEqual => order <= 0,
             SortCondition.Greater => order > 0,
             SortCondition.GreaterOrEqual => order >= 0,
-            _ => order >= 0 && AttributeValues.Order(value, term.Highest!) <= 0,
+            _ => order >= 0 && term.Order.Compare(value, term.Highest!) <= 0,
         };
     }
 }

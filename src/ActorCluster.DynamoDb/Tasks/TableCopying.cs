@@ -19,7 +19,7 @@ sealed class TableCopying(DynamoDbService service)
     {
         Span<byte> id = stackalloc byte[8];
         RandomNumberGenerator.Fill(id);
-        return new TableDefinition { Id = BinaryPrimitives.ReadUInt64BigEndian(id) | 1, Version = 1, Key = source.Key.Clone() };
+        return new TableDefinition { Id = BinaryPrimitives.ReadUInt64BigEndian(id) | 1, Version = 1, Key = source.Key.Clone(), Form = source.Form };
     }
 
     /// <summary>Returns a table's earliest restorable time in Unix milliseconds, or null if it retains no history.</summary>

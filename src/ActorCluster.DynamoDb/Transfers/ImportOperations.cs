@@ -79,7 +79,7 @@ sealed class ImportOperations(DynamoDbService service) : ITableWork
             return json => ImportDescription.Write(json, same);
         var id = service.Tasks.NewId();
         (wanted.Status, wanted.Settings.Origin) = (TableStatus.Creating, new TableOrigin { Task = id });
-        if (await service.Admin.CreateAsync(wanted, default) is not { } table)
+        if (await service.Admin.CreateInLatestFormAsync(wanted, default) is not { } table)
             throw ApiException.Modelled("ResourceInUseException", $"Table already exists: {wanted.Name}");
         var task = new TableTask
         {

@@ -64,6 +64,7 @@ sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, IArchiv
             return new CommandReply { Failure = wrong };
         if ((IsElsewhere(KeysOf(command)) ?? (HasAll(command.Resolve) ? null : Elsewhere())) is { } elsewhere)
             return new CommandReply { Failure = elsewhere };
+        if (CheckWritable(command) is { } migrating) return new CommandReply { Failure = migrating };
         var reply = command.CommandCase switch
         {
             TableCommand.CommandOneofCase.Write => Write(_tables.Find(command.Table!.Id)!, command.Write, puts, context),
@@ -202,6 +203,10 @@ sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, IArchiv
         if (table is not null && _tables.Check(table) is { } wrong) return wrong;
         return more?.Select(_tables.Check).FirstOrDefault(w => w is not null);
     }
+
+    Failure? CheckWritable(TableCommand command) => command.Write is not null
+        ? _tables.CheckWritable(command.Table)
+        : command.Prepare?.Tables.Select(_tables.CheckWritable).FirstOrDefault(failure => failure is not null);
 
     static IEnumerable<TableRef>? TablesOf(PrepareItems? request) => request?.Tables;
 
@@ -368,7 +373,11 @@ sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, IArchiv
     internal Failure? CheckDefined(TableCommand command)
     {
         foreach (var (table, _) in KeysOf(command))
-            if (_tables.Find(table.Id) is null) return DefinedTables.Unknown(table);
+        {
+            if (_tables.Find(table.Id) is not { } known) return DefinedTables.Unknown(table);
+            if (DefinedTables.CheckForm(known, table) is { } outdated) return outdated;
+        }
+
         return null;
     }
 
@@ -387,9 +396,7 @@ sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, IArchiv
         foreach (var (reference, item) in KeysOf(command))
         {
             if (_tables.Find(reference.Id) is not { Key: not null } table || !TableKeys.Has(table, item)) continue;
-            var key = new Item();
-            foreach (var name in TableKeys.NamesOf(table)) key.Set(name, item.Find(name)!);
-            yield return (table.Id, key.ToByteString());
+            yield return (table.Id, TableKeys.CanonicalKeyOf(table, item).ToByteString());
         }
     }
 

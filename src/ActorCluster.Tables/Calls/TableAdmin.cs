@@ -1,5 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
+using ActorCluster.Tables.Keys;
 
 namespace ActorCluster.Tables.Calls;
 
@@ -16,7 +17,17 @@ sealed class TableAdmin(TableCaller tables, TimeProvider time)
 {
     ulong NowMs => (ulong)time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Creates a table, which is usable immediately.</summary>
+    /// <summary>Creates a table in the ordered form, or in the text form while the cluster has members that know no other.</summary>
+    /// <inheritdoc cref="CreateAsync" path="/*[self::param or self::returns]"/>
+    public async Task<CatalogEntry?> CreateInLatestFormAsync(CatalogEntry entry, CancellationToken ct)
+    {
+        var latest = entry.Clone();
+        if (await tables.AllowsOrderedFormAsync(entry.Name, ct)) latest.Definition.Form = TableForm.Ordered;
+        else foreach (var key in TableKeys.KeysOf(latest.Definition)) TableKeys.RemoveOrders(key);
+        return await CreateAsync(latest, ct);
+    }
+
+    /// <summary>Creates a table in the form that its definition names. It is usable immediately.</summary>
     /// <param name="entry">
     /// The table's name, keys, indexes and settings. With the status <c>Creating</c>, the table is unusable until it is set to <c>Active</c>.
     /// </param>
@@ -123,7 +134,9 @@ sealed class TableAdmin(TableCaller tables, TimeProvider time)
     async Task<bool> TryRemoveAsync(CatalogFound found, CancellationToken ct)
     {
         if (found.Entry.Status != TableStatus.Deleting) return false;
-        await tables.DropAsync(found.Entry.Definition, ct);
+        var table = found.Entry.Definition;
+        await tables.DropAsync(table, ct);
+        if ((table.Successor?.Id ?? table.Predecessor) is var other and not 0) await tables.DropAsync(new TableDefinition { Id = other }, ct);
         // A conflict means that another caller removed the entry first.
         await tables.ChangeCatalogAsync(new CatalogChange { Name = found.Entry.Name, ExpectedVersion = found.Version }, ct);
         return true;

@@ -255,10 +255,16 @@ sealed class TableCaller(PartitionCaller caller) : IRangeSource
 
     /// <summary>Returns the catalog entry for a table name, or null.</summary>
     public async Task<CatalogFound?> ReadCatalogAsync(string name, CancellationToken ct) =>
+        (await AskCatalogAsync(name, ct)).Entries.FirstOrDefault();
+
+    /// <summary>Returns whether the cluster's capability level allows a table to have the ordered form.</summary>
+    public async Task<bool> AllowsOrderedFormAsync(string name, CancellationToken ct) => (await AskCatalogAsync(name, ct)).AllowsOrderedForm;
+
+    async Task<CatalogRead> AskCatalogAsync(string name, CancellationToken ct) =>
         (await SendAsync(new Place(TableKeys.CatalogRoute(name)), Effect.None, new TableRequest
         {
             ReadCatalog = new ReadCatalog { Name = name },
-        }, ct)).Catalog.Entries.FirstOrDefault();
+        }, ct)).Catalog;
 
     /// <summary>Returns the first catalog entries after a name, ordered by the UTF-8 bytes of their names.</summary>
     public async Task<IReadOnlyList<CatalogFound>> ListCatalogAsync(string after, int limit, CancellationToken ct)
@@ -283,7 +289,9 @@ sealed class TableCaller(PartitionCaller caller) : IRangeSource
     static TransactionWrite[] TransactionWritesOf(TableDefinition table, IEnumerable<ItemWrite> writes) =>
         [.. writes.Select(write => new TransactionWrite(table, write))];
 
-    static TableRef RefTo(TableDefinition table) => new() { Id = table.Id, Version = table.Version };
+    /// <summary>Names a table, and the form that this build applies to it. A partition rejects the request if the table has a later form.</summary>
+    internal static TableRef RefTo(TableDefinition table) =>
+        new() { Id = table.Id, Version = table.Version, Form = table.Form == TableForm.Text ? TableForm.Text : TableForm.Ordered };
 
     internal static Item KeyOf(ItemWrite write) => write.ChangeCase == ItemWrite.ChangeOneofCase.Put ? write.Put : write.Key;
 

@@ -80,6 +80,11 @@ sealed class TableDirectory(TableCaller tables, TableAdmin admin)
             {
                 foreach (var name in names) Forget(name);
             }
+            catch (MigrationRequiredException) when (attempt == 1)
+            {
+                // No partition has checked the cached definition, and another process may have migrated the table.
+                foreach (var name in names) Forget(name);
+            }
         }
     }
 

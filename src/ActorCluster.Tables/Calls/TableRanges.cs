@@ -227,7 +227,7 @@ sealed class TableRanges
     static byte[] StartOf(TableIndex index, Item key)
     {
         var writer = new KeyWriter();
-        foreach (var part in index.Key.Partition) writer.Add(key.Find(part.Name)!);
+        foreach (var part in index.Key.Partition) writer.Add(key.Find(part.Name)!, part.Order);
         return writer.ToArray();
     }
 

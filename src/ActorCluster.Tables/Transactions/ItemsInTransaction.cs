@@ -76,7 +76,7 @@ sealed class ItemsInTransaction(TableCaller tables, ITransactionScope scope, Tim
         try
         {
             write.Update?.Apply(item);
-            var keepsKey = TableKeys.Has(table, item) && KeyOf(table, item).Equals(KeyOf(table, TableCaller.KeyOf(write)));
+            var keepsKey = TableKeys.CanonicalKeyOf(table, item).Equals(TableKeys.CanonicalKeyOf(table, TableCaller.KeyOf(write)));
             return keepsKey ? null : "an update cannot change the key";
         }
         catch (UpdateException e)
@@ -87,10 +87,10 @@ sealed class ItemsInTransaction(TableCaller tables, ITransactionScope scope, Tim
 
     async Task<(TransactionItem Used, Item? Item)> FindAsync(TableDefinition table, Item item, CancellationToken ct)
     {
-        var key = KeyOf(table, item);
+        var key = TableKeys.CanonicalKeyOf(table, item);
         var named = new TransactionItem
         {
-            Table = new TableRef { Id = table.Id, Version = table.Version },
+            Table = TableCaller.RefTo(table),
             Key = key.ToByteString(),
             Route = TableKeys.NumberOf(table, key),
         };
@@ -126,12 +126,5 @@ sealed class ItemsInTransaction(TableCaller tables, ITransactionScope scope, Tim
     {
         var (used, failure) = await scope.UseAsync(item, ct);
         return failure is null ? used! : throw new TableCallException(failure);
-    }
-
-    static Item KeyOf(TableDefinition table, Item item)
-    {
-        var key = new Item();
-        foreach (var name in TableKeys.NamesOf(table)) key.Set(name, item.Find(name)!);
-        return key;
     }
 }

@@ -21,7 +21,7 @@ sealed class TransactionPart(uint partition)
     /// <summary>The distinct tables of the items.</summary>
     public IReadOnlyList<TableDefinition> Tables => _tables;
 
-    public IEnumerable<TableRef> References => _tables.Select(t => new TableRef { Id = t.Id, Version = t.Version });
+    public IEnumerable<TableRef> References => _tables.Select(TableCaller.RefTo);
 
     /// <summary>The distinct routes of the items.</summary>
     public IReadOnlyList<ulong> Routes => _routes;

@@ -1,9 +1,12 @@
+using System.Collections;
 using System.Linq.Expressions;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Serialization;
+using ActorCluster.Tables.Calls;
+using ActorCluster.Tables.Keys;
 using ActorCluster.Tables.Values;
 
 namespace ActorCluster.Tables.Typed;
@@ -17,7 +20,9 @@ public sealed class ItemMapper(JsonSerializerOptions options)
     /// <summary>The default mapper, which writes names in camel case and reads them case-insensitively.</summary>
     public static readonly ItemMapper Default = new(JsonSerializerOptions.Web);
 
-    readonly GraphSerializer _serializer = new(options, Purpose.TableItem);
+    static readonly JsonElement EmptyObject = JsonElement.Parse("{}");
+
+    readonly GraphSerializer _serializer = new(StoredTimes.AddTo(options), Purpose.TableItem);
 
     /// <summary>
     /// The items with attributes that their class does not declare, by the object that was read and by the references that it holds. A copy made by
@@ -50,22 +55,63 @@ public sealed class ItemMapper(JsonSerializerOptions options)
         return (T)value;
     }
 
+    /// <summary>Converts an item of a table that has the given form.</summary>
+    internal T ToObject<T>(Item item, TableForm form) => StoredTimes.In(form, () => ToObject<T>(item)).Result;
+
+    /// <summary>Maps values now, because they may change before the form of their table is known, and returns what selects the result.</summary>
+    internal static Func<TableDefinition, T> InBothForms<T>(string name, Func<T> map)
+    {
+        var (ordered, hasLocal) = StoredTimes.In(TableForm.Ordered, map);
+        try
+        {
+            var text = hasLocal ? StoredTimes.In(TableForm.Text, map).Result : ordered;
+            return table => table.Form == TableForm.Text ? text : ordered;
+        }
+        catch (ArgumentException e)
+        {
+            var problem = $"stores local times with their offsets, and cannot store this one: {e.InnerException?.Message.TrimEnd('.')}";
+            return table => table.Form == TableForm.Text ? throw new MigrationRequiredException(name, problem) : ordered;
+        }
+    }
+
     /// <summary>Returns the item to put into a table. Undeclared attributes are kept only if it replaces the item that they were read from.</summary>
     /// <inheritdoc cref="ToItem" path="/exception"/>
-    internal Func<TableDefinition, Item> ToPut<T>(T value)
+    internal Func<TableDefinition, Item> ToPut<T>(string name, T value)
     {
-        var (item, source) = Map(value);
-        if (source is null) return _ => item;
-        var declared = Map(value, null);
+        var mappedFor = InBothForms(name, () =>
+        {
+            var (item, source) = Map(value);
+            return (item, source, Declared: source is null ? item : Map(value, null));
+        });
         return table =>
-            table.Key.Partition.Concat(table.Key.Sort).All(key => Equals(item.Find(key.Name), source.Item.Find(key.Name))) ? item : declared;
+        {
+            var (item, source, declared) = mappedFor(table);
+            return source is null || TableKeys.CanonicalKeyOf(table, item).Equals(TableKeys.CanonicalKeyOf(table, source.Item)) ? item : declared;
+        };
     }
 
     /// <summary>Converts an object's properties to expression values: <c>more</c> becomes <c>:more</c>.</summary>
-    internal IReadOnlyDictionary<string, AttributeValue> ToValues(object values) =>
-        Convert(values, static (converter, json, codec) => converter.ToItem(json, codec, nameof(values))).Attributes
+    internal (string Placeholder, AttributeValue Value, Codec? Codec)[] ToValues(object values) =>
+    [
+        .. Convert(values, static (converter, json, codec) => converter.ToItem(json, codec, nameof(values))).Attributes
             .Where(a => !a.Name.EndsWith(Metadata.NotesSuffix, StringComparison.Ordinal))
-            .ToDictionary(a => ":" + a.Name, a => a.Value, StringComparer.Ordinal);
+            .Select(a => (":" + a.Name, a.Value, CodecOf(PropertyOf(values, a.Name)))),
+    ];
+
+    /// <summary>Returns the codec of a value's actual type.</summary>
+    internal Codec? CodecOf(object? value) => value is null ? null : _serializer.Catalog.For(value.GetType());
+
+    /// <summary>Returns the codec of an attribute, or null if the type of the items does not declare it.</summary>
+    internal Codec? CodecAt(Type itemType, string attribute) =>
+        CodecAt(itemType, new DocumentPath { Steps = { new PathStep { Name = attribute } } });
+
+    /// <summary>Returns the codec of the value at a path, or of its elements if it is a collection. Returns null if that is not declared.</summary>
+    internal Codec? CodecAt(Type itemType, DocumentPath path)
+    {
+        Codec? codec = _serializer.Catalog.For(itemType);
+        foreach (var step in path.Steps) codec = codec?.Child(EmptyObject, step.HasName ? step.Name : null);
+        return codec?.Child(EmptyObject, null) ?? codec;
+    }
 
     /// <summary>Returns the key attribute for a property.</summary>
     /// <exception cref="ArgumentException">The expression does not select a serialized property.</exception>
@@ -79,10 +125,15 @@ public sealed class ItemMapper(JsonSerializerOptions options)
         var type = Nullable.GetUnderlyingType(known.Type) ?? known.Type;
         var key = type == typeof(byte[])
             ? KeyType.Binary
-            : type.IsEnum || (type.IsPrimitive && type != typeof(bool) && type != typeof(char)) || type == typeof(decimal)
-                ? KeyType.Number
-                : KeyType.String;
+            : type.IsEnum || TypeOrders.IsNumber(type) ? KeyType.Number : KeyType.String;
         return new KeyAttribute { Name = known.Name, Type = key };
+    }
+
+    object? PropertyOf(object values, string name)
+    {
+        if (values is IDictionary entries) return entries.Contains(name) ? entries[name] : null;
+        var contract = (CodecOf(values) as ObjectCodec)?.Contract;
+        return contract?.IndexOf(name) is { } at and >= 0 ? contract.Members[at].Get?.Invoke(values) : null;
     }
 
     (Item Item, Source? Source) Map<T>(T value)

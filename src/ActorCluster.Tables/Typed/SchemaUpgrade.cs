@@ -1,4 +1,5 @@
 using ActorCluster.Protocol.Tables;
+using ActorCluster.Tables.Keys;
 
 namespace ActorCluster.Tables.Typed;
 
@@ -28,6 +29,7 @@ static class SchemaUpgrade
             }
 
             table.Indexes.Add(new TableIndex(index) { Id = ++entry.Settings.LastIndex });
+            if (table.Form == TableForm.Text) TableKeys.RemoveOrders(table.Indexes[^1].Key);
             entry.Settings.Indexes.Add(new IndexSettings { Index = entry.Settings.LastIndex, IsBuilding = true });
         }
 
@@ -40,9 +42,10 @@ static class SchemaUpgrade
         return entry.Settings.LastIndex != before;
     }
 
+    /// <summary>The orders may differ, because only a migration changes them.</summary>
     static void Same(TableKey there, TableKey wanted, string whose)
     {
-        if (!there.Equals(wanted))
+        if (there.Partition.Count != wanted.Partition.Count || Show(there) != Show(wanted))
             throw new InvalidOperationException($"{whose} has the key {Show(there)}, not {Show(wanted)}; a key cannot be changed after creation");
     }
 

@@ -5,6 +5,7 @@ using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Expressions.Parsing;
 using ActorCluster.Tables.Keys;
 using ActorCluster.Tables.Values;
+using Google.Protobuf;
 
 namespace ActorCluster.Tables.Typed;
 
@@ -26,10 +27,14 @@ public sealed class Table<T>
     readonly Func<CancellationToken, ValueTask<TableConnection>> _connect;
     readonly ItemMapper _mapper;
     readonly TypedKeys _keys;
+    readonly TypedExpressions _expressions;
     readonly string _token;
 
-    internal Table(string name, Func<CancellationToken, ValueTask<TableConnection>> connect, ItemMapper mapper, string token = "") =>
-        (Name, _connect, _mapper, _keys, _token) = (name, connect, mapper, new TypedKeys(name, mapper), token);
+    internal Table(string name, Func<CancellationToken, ValueTask<TableConnection>> connect, ItemMapper mapper, string token = "")
+    {
+        (Name, _connect, _mapper, _token) = (name, connect, mapper, token);
+        (_keys, _expressions) = (new TypedKeys(name, mapper, typeof(T)), new TypedExpressions(name, mapper, typeof(T)));
+    }
 
     /// <summary>Gets the name of the table.</summary>
     public string Name { get; }
@@ -73,15 +78,13 @@ public sealed class Table<T>
     {
         if (_token.Length > 0) throw TableTransaction.SingleItemKey(Name);
         if (items.Count == 0) return;
-        var puts = items.Select(item => (ItemFor: _mapper.ToPut(item), Condition: ConditionOf(condition, AttributesOf(values?.Invoke(item)))))
-            .ToArray();
+        var puts = items.Select(item => PutOf(item, condition, values?.Invoke(item))).ToArray();
         var connection = await _connect(ct);
         var (caller, directory) = connection;
         await connection.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
-            var writes = Array.ConvertAll(puts, put => new ItemWrite { Put = put.ItemFor(table), Condition = put.Condition });
-            foreach (var write in writes) TypedKeys.Check(table, write.Put);
+            var writes = Array.ConvertAll(puts, put => put.Bind(table));
             ItemWritten? refused = null;
             await Task.WhenAll(writes.Chunk(MostAtOnce).Select(some => caller.WriteAllAsync(
                 table, some, (_, written) => refused = written.Items.FirstOrDefault(i => i.Refusal != WriteRefusal.Accepted) ?? refused, ct)));
@@ -121,7 +124,7 @@ public sealed class Table<T>
     /// <exception cref="TableCallException">The request failed.</exception>
     public IAsyncEnumerable<T> QueryAsync(
         object partitionKey, KeyRange? sortKey = null, TableReadOptions? options = null, CancellationToken ct = default) =>
-        ReadAsync(options ?? new TableReadOptions(), QueryOf(partitionKey, sortKey, ct), ct);
+        ReadAsync(options ?? new TableReadOptions(), QueryOf(partitionKey, sortKey ?? KeyRange.Any, isPaged: false, ct), ct);
 
     /// <summary>
     /// Returns one page of the items with one partition key, for callers that paginate. <see cref="TableReadOptions.Limit"/> is the maximum number of
@@ -136,7 +139,7 @@ public sealed class Table<T>
     /// <exception cref="TableCallException">The request failed.</exception>
     public Task<TablePart<T>> QueryPartAsync(
         object partitionKey, KeyRange? sortKey, TableReadOptions options, string? from = null, CancellationToken ct = default) =>
-        PartAsync(options, from, QueryOf(partitionKey, sortKey, ct), ct);
+        PartAsync(options, from, QueryOf(partitionKey, sortKey ?? KeyRange.Any, isPaged: true, ct), ct);
 
     /// <summary>Returns all items, in no particular order.</summary>
     /// <inheritdoc cref="QueryAsync" path="/exception"/>
@@ -148,45 +151,36 @@ public sealed class Table<T>
     public Task<TablePart<T>> ScanPartAsync(TableReadOptions options, string? from = null, CancellationToken ct = default) =>
         PartAsync(options, from, ScanOf(ct), ct);
 
-    internal async Task<Item?> GetAsync(TableItem<T> item, CancellationToken ct)
-    {
-        var read = await ReadAsync(item, ct);
-        return read.Found ? Item.Parser.ParseFrom(read.Item) : null;
-    }
-
-    internal async Task<ItemRead> ReadAsync(TableItem<T> item, CancellationToken ct)
+    internal async Task<(T? Item, ulong Version)> ReadAsync(TableItem<T> item, CancellationToken ct)
     {
         var connection = await _connect(ct);
         var (caller, directory) = connection;
         return await connection.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
-            return (await caller.ReadAsync(table, [KeyOf(table, item)], [], ct))[0];
+            var read = (await caller.ReadAsync(table, [KeyOf(table, item)], [], ct))[0];
+            return read.Found ? (ToObject(read.Item, table.Form), read.Version) : default((T?, ulong));
         }, ct);
     }
 
-    internal T ToObject(Item item) => _mapper.ToObject<T>(item);
+    internal T ToObject(ByteString item, TableForm form) => _mapper.ToObject<T>(Item.Parser.ParseFrom(item), form);
 
     internal TypedWrite PutOf(T item, string? condition, object? values)
     {
-        var itemFor = _mapper.ToPut(item);
-        return WriteOf(table => new ItemWrite { Put = itemFor(table) }, condition, AttributesOf(values));
+        var itemFor = _mapper.ToPut(Name, item);
+        return WriteOf(table => new ItemWrite { Put = itemFor(table) }, condition, values);
     }
 
     internal TypedWrite DeleteOf(TableItem<T> item, string? condition, object? values) =>
-        WriteOf(table => new ItemWrite { Key = KeyOf(table, item), Delete = true }, condition, AttributesOf(values));
+        WriteOf(table => new ItemWrite { Key = KeyOf(table, item), Delete = true }, condition, values);
 
     internal TypedWrite CheckOf(TableItem<T> item, string condition, object? values) =>
-        WriteOf(table => new ItemWrite { Key = KeyOf(table, item), Check = true }, condition, AttributesOf(values));
+        WriteOf(table => new ItemWrite { Key = KeyOf(table, item), Check = true }, condition, values);
 
-    internal TypedWrite UpdateOf(TableItem<T> item, string update, object? values, string? condition, bool returnNew = false)
-    {
-        var attributes = AttributesOf(values);
-        var change = ExpressionParser.Update(update, attributes);
-        return WriteOf(table => new ItemWrite { Key = KeyOf(table, item), Update = change, ReturnNew = returnNew }, condition, attributes);
-    }
+    internal TypedWrite UpdateOf(TableItem<T> item, string update, object? values, string? condition, bool returnNew = false) =>
+        WriteOf(table => new ItemWrite { Key = KeyOf(table, item), ReturnNew = returnNew }, condition, values, update);
 
-    internal async Task<ItemWritten> WriteAsync(TypedWrite typed, CancellationToken ct)
+    internal async Task<(ItemWritten Written, TableForm Form)> WriteAsync(TypedWrite typed, CancellationToken ct)
     {
         var connection = await _connect(ct);
         var (caller, directory) = connection;
@@ -196,12 +190,14 @@ public sealed class Table<T>
             var written = _token.Length > 0
                 ? await WriteOnceAsync(caller, table, write, ct)
                 : (await caller.WriteAsync(table, [write], ct)).Items[0];
-            return written.Refusal == WriteRefusal.Accepted ? written : throw new WriteRefusedException(written.Refusal, written.Message);
+            return written.Refusal == WriteRefusal.Accepted
+                ? (written, table.Form)
+                : throw new WriteRefusedException(written.Refusal, written.Message);
         }, ct);
     }
 
-    TypedWrite WriteOf(Func<TableDefinition, ItemWrite> make, string? condition, ExpressionAttributes attributes) =>
-        new(Name, _connect, ConditionOf(condition, attributes), make, HasIdempotencyKey: _token.Length > 0);
+    TypedWrite WriteOf(Func<TableDefinition, ItemWrite> make, string? condition, object? values, string? update = null) =>
+        new(Name, _connect, _expressions.Parse(update, condition, values), make, HasIdempotencyKey: _token.Length > 0);
 
     Item KeyOf(TableDefinition table, TableItem<T> item) => item.Table.Name == Name
         ? _keys.Of(table, item.PartitionKey, item.SortKey)
@@ -212,19 +208,12 @@ public sealed class Table<T>
         if (items.Count == 0) return [];
         var connection = await _connect(ct);
         var (caller, directory) = connection;
-        var found = await connection.WithAsync([Name], async () =>
+        var (found, form) = await connection.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
-            return await read(caller, table, items.Select(item => KeyOf(table, item)));
+            return (await read(caller, table, items.Select(item => KeyOf(table, item))), table.Form);
         }, ct);
-        return [.. found.Select(one => one.Found ? ToObject(Item.Parser.ParseFrom(one.Item)) : default)];
-    }
-
-    static Condition? ConditionOf(string? text, ExpressionAttributes attributes)
-    {
-        var condition = text is null ? null : ExpressionParser.Condition(text, attributes);
-        attributes.ThrowIfUnused();
-        return condition;
+        return [.. found.Select(one => one.Found ? ToObject(one.Item, form) : default)];
     }
 
     /// <summary>Executes a write as a transaction, because only transaction coordinators remember idempotency tokens.</summary>
@@ -240,18 +229,26 @@ public sealed class Table<T>
     async Task<TablePart<T>> PartAsync(TableReadOptions options, string? from, ReadPage read, CancellationToken ct)
     {
         var after = from is null ? null : TablePart.Read(from);
-        var page = await PageAsync(options, after, options.Limit, read, ct);
-        return new TablePart<T>([.. page.EachItem().Select(_mapper.ToObject<T>)], page.Last is null ? null : TablePart.Write(page.Last));
+        var (items, last) = await PageAsync(options, after, options.Limit, read, ct);
+        return new TablePart<T>([.. items], last is null ? null : TablePart.Write(last));
     }
 
     static ReadPage ScanOf(CancellationToken ct) => (ranges, table, index, page) => ranges.ScanAsync(table, index, 0, 1, page, ct);
 
-    ReadPage QueryOf(object partitionKey, KeyRange? sortKey, CancellationToken ct) => (ranges, table, index, page) =>
+    ReadPage QueryOf(object partitionKey, KeyRange sortKey, bool isPaged, CancellationToken ct) => async (ranges, table, index, page) =>
     {
         var key = index?.Key ?? table.Key;
         var partition = new Item();
-        partition.Set(key.Partition[0].Name, _keys.ValueOf(key.Partition[0], partitionKey));
-        return ranges.QueryAsync(table, index, partition, start => _keys.RangeOf(key, start, sortKey ?? KeyRange.Any), page, ct);
+        partition.Set(key.Partition[0].Name, _keys.ValueOf(table, key.Partition[0], partitionKey));
+        var order = key.Sort.Count > 0 && sortKey.Condition != SortCondition.Equal ? _keys.MissingOrderOf(key.Sort[0]) : null;
+        var request = order is null || isPaged ? page : page with { Limit = 0 };
+        var found = await ranges.QueryAsync(table, index, partition, start => _keys.RangeOf(table, key, start, sortKey), request, ct);
+        if (order is not { } missing) return found;
+
+        // The table sorts this key as text, so its items can be put in order only if they all are in one page.
+        if (found.Last is not null) throw _keys.Misordered(key.Sort[0]);
+        var sorted = found.EachItem().OrderBy(item => missing.SortTextOf(item.Find(key.Sort[0].Name)!.S), StringComparer.Ordinal);
+        return found with { Items = [.. page.Backwards ? sorted.Reverse() : sorted] };
     };
 
     async IAsyncEnumerable<T> ReadAsync(TableReadOptions options, ReadPage read, [EnumeratorCancellation] CancellationToken ct)
@@ -261,42 +258,37 @@ public sealed class Table<T>
         Item? after = null;
         do
         {
-            var page = await PageAsync(options, after, size, read, ct);
+            (var items, after) = await PageAsync(options, after, size, read, ct);
             size = Math.Min(8 * size, (int)TableRanges.MaxPageBytes); // no page has more items than bytes
-            foreach (var item in page.EachItem())
+            foreach (var item in items)
             {
-                yield return _mapper.ToObject<T>(item);
+                yield return item;
                 if (--left == 0) yield break;
             }
-
-            after = page.Last;
         }
         while (after is not null);
     }
 
-    async Task<TablePage> PageAsync(TableReadOptions options, Item? after, int limit, ReadPage read, CancellationToken ct)
+    async Task<(IEnumerable<T> Items, Item? Last)> PageAsync(TableReadOptions options, Item? after, int limit, ReadPage read, CancellationToken ct)
     {
-        var attributes = AttributesOf(options.Values);
-        var filter = options.Filter is null ? null : ExpressionParser.Condition(options.Filter, attributes, "FilterExpression");
-        attributes.ThrowIfUnused();
+        var filterFor = _expressions.Parse(null, options.Filter, options.Values, "FilterExpression");
         var connection = await _connect(ct);
         var (caller, directory) = connection;
         var ranges = new TableRanges(caller);
         return await connection.WithAsync([Name], async () =>
         {
             var (table, index) = await directory.FindWithIndexAsync(Name, options.Index, ct);
-            return await read(ranges, table, index, new PageRequest
+            var page = await read(ranges, table, index, new PageRequest
             {
-                Filter = filter,
+                Filter = filterFor(table).Condition,
                 Backwards = options.Backwards,
                 After = after,
                 Limit = limit,
                 Visible = index is null ? [] : Projections.VisibleIn(table, index),
             });
+            return (page.EachItem().Select(item => _mapper.ToObject<T>(item, table.Form)), page.Last);
         }, ct);
     }
-
-    ExpressionAttributes AttributesOf(object? values) => new(null, values is null ? null : _mapper.ToValues(values)) { TakesReservedWords = true };
 
     delegate Task<IEnumerable<ItemRead>> ReadKeys(TableCaller caller, TableDefinition table, IEnumerable<Item> keys);
 

@@ -82,7 +82,7 @@ public sealed class TableClient
     public async Task<bool> CreateAsync<T>(string name, TableShape<T> shape, CancellationToken ct = default)
     {
         var entry = shape.ToEntry(name, _mapper);
-        return await RunAsync(async connection => await connection.Admin.CreateAsync(entry, ct) is not null, ct);
+        return await RunAsync(async connection => await connection.Admin.CreateInLatestFormAsync(entry, ct) is not null, ct);
     }
 
     /// <summary>
@@ -100,7 +100,7 @@ public sealed class TableClient
         var wanted = shape.ToEntry(name, _mapper);
         await RunAsync(async connection =>
         {
-            while (await connection.Admin.CreateAsync(wanted, ct) is null)
+            while (await connection.Admin.CreateInLatestFormAsync(wanted, ct) is null)
             {
                 if (await connection.Admin.LookAsync(name, ct) is not { Entry: var found }) continue;
                 if (!SchemaUpgrade.Lacks(found, wanted)) break;
@@ -117,9 +117,29 @@ public sealed class TableClient
     /// <returns>True if the table was created; false if it already exists, in which case it is unchanged.</returns>
     public async Task<bool> CreateAsync(string name, TableKey key, CancellationToken ct = default)
     {
-        var entry = new CatalogEntry { Name = name, Definition = new TableDefinition { Key = key } };
-        return await RunAsync(async connection => await connection.Admin.CreateAsync(entry, ct) is not null, ct);
+        var entry = new CatalogEntry { Name = name, Definition = new TableDefinition { Key = key.Clone() } };
+        TypeOrders.SetOrders(entry.Definition, static _ => null);
+        return await RunAsync(async connection => await connection.Admin.CreateInLatestFormAsync(entry, ct) is not null, ct);
     }
+
+    /// <summary>
+    /// Makes a table compare times, and its keys, as .NET does. Call it once for a table that an earlier release created, or that was created without
+    /// the types of its keys. If a key changes its order, the items are copied, and the table is read-only meanwhile. Afterward, it rejects clients
+    /// of earlier releases. A further call resumes a migration that was interrupted.
+    /// </summary>
+    /// <typeparam name="T">The type of the items, whose members give the keys of the table and its indexes their orders.</typeparam>
+    /// <param name="name">The table's name.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <returns>True if the table was migrated; false if it needed no migration.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// Two items have keys that are equal in .NET, the table has a stream or a history, or not all nodes are upgraded. The table is unchanged.
+    /// </exception>
+    /// <exception cref="TableCallException">The table does not exist, or a request failed.</exception>
+    public Task<bool> MigrateAsync<T>(string name, CancellationToken ct = default) => RunAsync(connection => new TableMigration(
+        connection.Caller,
+        connection.Admin,
+        name,
+        table => TypeOrders.SetOrders(table, attribute => _mapper.CodecAt(typeof(T), attribute))).RunAsync(ct), ct);
 
     /// <summary>Returns a table's key schema.</summary>
     /// <exception cref="TableCallException">The table does not exist, or the request failed.</exception>

@@ -1,4 +1,3 @@
-using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
 
 namespace ActorCluster.Tables.Typed;
@@ -20,23 +19,14 @@ public readonly struct TableItem<T>
 
     /// <summary>Reads the current item. Returns the type's default value if the item does not exist.</summary>
     /// <exception cref="TableCallException">The request failed.</exception>
-    public async Task<T?> GetAsync(CancellationToken ct = default)
-    {
-        var table = _table;
-        return await table.GetAsync(this, ct) is { } item ? table.ToObject(item) : default;
-    }
+    public async Task<T?> GetAsync(CancellationToken ct = default) => (await _table.ReadAsync(this, ct)).Item;
 
     /// <summary>
     /// Reads the current item and its version, which increases with every write to its partition. Returns the type's default value and 0 if the item
     /// does not exist.
     /// </summary>
     /// <exception cref="TableCallException">The request failed.</exception>
-    public async Task<(T? Item, ulong Version)> GetWithVersionAsync(CancellationToken ct = default)
-    {
-        var table = _table;
-        var read = await table.ReadAsync(this, ct);
-        return read.Found ? (table.ToObject(Item.Parser.ParseFrom(read.Item)), read.Version) : default;
-    }
+    public Task<(T? Item, ulong Version)> GetWithVersionAsync(CancellationToken ct = default) => _table.ReadAsync(this, ct);
 
     /// <summary>Updates the item, creating it if it does not exist.</summary>
     /// <param name="update">The update expression, such as <c>SET total = total + :more REMOVE note</c>.</param>
@@ -49,8 +39,8 @@ public readonly struct TableItem<T>
     public async Task<T> UpdateAsync(string update, object? values = null, string? condition = null, CancellationToken ct = default)
     {
         var table = _table;
-        var written = await table.WriteAsync(table.UpdateOf(this, update, values, condition, returnNew: true), ct);
-        return table.ToObject(Item.Parser.ParseFrom(written.New));
+        var (written, form) = await table.WriteAsync(table.UpdateOf(this, update, values, condition, returnNew: true), ct);
+        return table.ToObject(written.New, form);
     }
 
     /// <summary>Deletes the item.</summary>
@@ -61,5 +51,5 @@ public readonly struct TableItem<T>
     /// <exception cref="WriteRefusedException">The condition failed.</exception>
     /// <exception cref="TableCallException">The request failed.</exception>
     public async Task<bool> DeleteAsync(string? condition = null, object? values = null, CancellationToken ct = default) =>
-        (await _table.WriteAsync(_table.DeleteOf(this, condition, values), ct)).Existed;
+        (await _table.WriteAsync(_table.DeleteOf(this, condition, values), ct)).Written.Existed;
 }

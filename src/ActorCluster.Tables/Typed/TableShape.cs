@@ -49,6 +49,7 @@ public sealed class TableShape<T>(Expression<Func<T, object?>> partitionKey, Exp
             definition.Expiry = new TableIndex { Id = ++settings.LastIndex, Key = expiry };
         }
 
+        TypeOrders.SetOrders(definition, attribute => mapper.CodecAt(typeof(T), attribute));
         return new CatalogEntry { Name = name, Definition = definition, Settings = settings };
 
         TableKey KeyOf(Expression<Func<T, object?>> partition, Expression<Func<T, object?>>? sort)

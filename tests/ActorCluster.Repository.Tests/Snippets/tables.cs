@@ -13,6 +13,7 @@ static class Shops
         /*KeyRange.Above*/
         /*attribute_not_exists*/
         /*orders.Once*/
+        /*MigrateAsync*/
     }
 
     sealed record Account(string Name, long Cents);

@@ -13,8 +13,7 @@ namespace ActorCluster.DynamoDb.PartiQl.Reads;
 /// <param name="Sort">The sort key condition, or null.</param>
 sealed record KeyRead(AttributeValue Partition, KeyTerm? Sort)
 {
-    public PositionRange From(byte[] start) =>
-        Sort is null ? SortRange.Of(start, SortCondition.Any) : SortRange.Of(start, Sort.Condition, Sort.Value, Sort.Highest);
+    public PositionRange From(byte[] start) => Sort?.From(start) ?? SortRange.Of(start, SortCondition.Any);
 }
 
 /// <summary>Derives the key ranges that a SELECT has to read from its condition.</summary>
@@ -94,7 +93,7 @@ sealed class KeyReads(TableKey key)
         if (sort is null) return new KeyRead(partition.Value, null);
         CheckValue(key.Sort[0], sort.Value);
         if (sort.Highest is not null) CheckValue(key.Sort[0], sort.Highest);
-        return new KeyRead(partition.Value, sort);
+        return new KeyRead(partition.Value, sort with { Order = key.Sort[0].Order });
     }
 
     bool IsOfKey(string name) => key.Partition.Concat(key.Sort).Any(k => k.Name == name);

@@ -36,6 +36,9 @@ static class Capabilities
     /// <summary>The level from which a partition remembers that an operator has chosen its leader.</summary>
     internal const uint OrderedLeaders = 11;
 
+    /// <summary>The level from which tables can have the ordered form, and can be migrated to it.</summary>
+    internal const uint OrderedTables = 11;
+
     /// <summary>The level from which a cluster commits that it requires tokens, and its members no longer send their secret.</summary>
     internal const uint ClosedClusters = 11;
 

@@ -49,14 +49,25 @@ sealed class DefinedTables
 
     public bool IsDropped(ulong table) => Find(table) is { Version: uint.MaxValue };
 
-    /// <summary>Returns a <c>NotExecuted</c> failure if a request's table version is unknown or outdated; otherwise, null.</summary>
+    /// <summary>Returns a <c>NotExecuted</c> failure if a request's table version or form is unknown or outdated; otherwise, null.</summary>
     public Failure? Check(TableRef table)
     {
         if (!_tables.TryGetValue(table.Id, out var known) || known.Version < table.Version) return Unknown(table);
         return known.Version > table.Version
             ? Failures.NotExecuted(ErrorCode.TableChanged, $"table {table.Id:x} has version {known.Version}, not {table.Version}")
-            : null;
+            : CheckForm(known, table);
     }
+
+    /// <summary>Returns a failure if the caller does not know the table's form. It would compute the wrong routes, ranges and comparisons.</summary>
+    public static Failure? CheckForm(TableDefinition known, TableRef table) => known.Version == table.Version && known.Form > table.Form
+        ? RequestChecks.Invalid("the table stores and orders times in a form that this client does not know; upgrade its ActorCluster packages")
+        : null;
+
+    /// <summary>Returns a failure if a defined table accepts no writes, because it is being migrated.</summary>
+    public Failure? CheckWritable(TableRef table) => Find(table.Id) is { Successor: not null } or { Predecessor: not 0 }
+        ? Failures.NotExecuted(
+            ErrorCode.Restoring, "the table is read-only while it is being migrated; if that was interrupted, call Tables.MigrateAsync again")
+        : null;
 
     /// <summary>Returns the failure after which a caller sends the table's definition and retries.</summary>
     public static Failure Unknown(TableRef table) =>

@@ -31,6 +31,7 @@ static class GrainTransactionItems
             var reads = new ReadTogether { Tables = { item.Table }, Reads = { new TableRead { Key = key } }, OnlyVersions = true };
             var reply = part.Read(new TableRequest { ReadTogether = reads });
             if (reply.Failure is { } failure) return failure;
+            if (item.Changes.Count > 0 && tables.CheckWritable(item.Table) is { } migrating) return migrating;
             if (TableKeys.NumberOf(tables.Find(item.Table.Id)!, key) != item.Route) return RequestChecks.Invalid("an item has the wrong route");
             var read = reply.Read.Items[0];
             if (read.LockedBy is not null || (read.Found, read.Version) != (item.Found, item.Version)) return Conflict();

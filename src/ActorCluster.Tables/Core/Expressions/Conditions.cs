@@ -15,11 +15,11 @@ static class ConditionExtensions
         Condition.ConditionOneofCase.All => condition.All.Conditions_.All(c => c.Holds(item)),
         Condition.ConditionOneofCase.Any => condition.Any.Conditions_.Any(c => c.Holds(item)),
         Condition.ConditionOneofCase.Not => !condition.Not.Holds(item),
-        Condition.ConditionOneofCase.Comparison => Holds(condition.Comparison, item),
-        Condition.ConditionOneofCase.Between => IsBetween(condition.Between, item),
-        Condition.ConditionOneofCase.OneOf => IsOneOf(condition.OneOf, item),
+        Condition.ConditionOneofCase.Comparison => Holds(condition.Comparison, condition.Order, item),
+        Condition.ConditionOneofCase.Between => IsBetween(condition.Between, condition.Order, item),
+        Condition.ConditionOneofCase.OneOf => IsOneOf(condition.OneOf, condition.Order, item),
         Condition.ConditionOneofCase.BeginsWith => BeginsWith(condition.BeginsWith, item),
-        Condition.ConditionOneofCase.Contains => Contains(condition.Contains, item),
+        Condition.ConditionOneofCase.Contains => Contains(condition.Contains, condition.Order, item),
         Condition.ConditionOneofCase.HasType => ValueOf(condition.HasType.Operands_[0], item) is { } value
             && value.TypeName() == ValueOf(condition.HasType.Operands_[1], item)?.S,
         Condition.ConditionOneofCase.Exists => item.Find(condition.Exists) is not null,
@@ -43,30 +43,31 @@ static class ConditionExtensions
         ? [path.Steps[0].Name]
         : operand.Size is { } inner ? Names(inner) : [];
 
-    static bool Holds(Comparison comparison, Item item)
+    static bool Holds(Comparison comparison, ValueOrder order, Item item)
     {
         var (left, right) = (ValueOf(comparison.Left, item), ValueOf(comparison.Right, item));
         if (left is null || right is null) return comparison.Comparator == Comparator.NotEqual;
         if (comparison.Comparator is Comparator.Equal or Comparator.NotEqual)
-            return left.Equals(right) == (comparison.Comparator == Comparator.Equal);
-        return AttributeValues.Order(left, right) is { } order && comparison.Comparator switch
+            return order.AreEqual(left, right) == (comparison.Comparator == Comparator.Equal);
+        return order.Compare(left, right) is { } sign && comparison.Comparator switch
         {
-            Comparator.Less => order < 0,
-            Comparator.LessOrEqual => order <= 0,
-            Comparator.Greater => order > 0,
-            _ => order >= 0,
+            Comparator.Less => sign < 0,
+            Comparator.LessOrEqual => sign <= 0,
+            Comparator.Greater => sign > 0,
+            _ => sign >= 0,
         };
     }
 
-    static bool IsBetween(Operands operands, Item item) =>
+    static bool IsBetween(Operands operands, ValueOrder order, Item item) =>
         ValueOf(operands.Operands_[0], item) is { } value
         && ValueOf(operands.Operands_[1], item) is { } lowest
         && ValueOf(operands.Operands_[2], item) is { } highest
-        && AttributeValues.Order(lowest, value) <= 0
-        && AttributeValues.Order(value, highest) <= 0;
+        && order.Compare(lowest, value) <= 0
+        && order.Compare(value, highest) <= 0;
 
-    static bool IsOneOf(Operands operands, Item item) =>
-        ValueOf(operands.Operands_[0], item) is { } value && operands.Operands_.Skip(1).Any(candidate => value.Equals(ValueOf(candidate, item)));
+    static bool IsOneOf(Operands operands, ValueOrder order, Item item) =>
+        ValueOf(operands.Operands_[0], item) is { } value
+        && operands.Operands_.Skip(1).Any(operand => ValueOf(operand, item) is { } candidate && order.AreEqual(value, candidate));
 
     static bool BeginsWith(Operands operands, Item item) => (ValueOf(operands.Operands_[0], item), ValueOf(operands.Operands_[1], item)) switch
     {
@@ -75,15 +76,19 @@ static class ConditionExtensions
         _ => false,
     };
 
-    static bool Contains(Operands operands, Item item) => (ValueOf(operands.Operands_[0], item), ValueOf(operands.Operands_[1], item)) switch
+    static bool Contains(Operands operands, ValueOrder order, Item item) =>
+        Contains(ValueOf(operands.Operands_[0], item), ValueOf(operands.Operands_[1], item), order);
+
+    static bool Contains(AttributeValue? whole, AttributeValue? sought, ValueOrder order) => (whole, sought) switch
     {
         (null, _) or (_, null) => false,
         ({ KindCase: Kind.S } value, { KindCase: Kind.S } part) => value.S.Contains(part.S, StringComparison.Ordinal),
         ({ KindCase: Kind.B } value, { KindCase: Kind.B } part) => value.B.Span.IndexOf(part.B.Span) >= 0,
-        ({ KindCase: Kind.Ss } value, { KindCase: Kind.S } member) => value.Ss.Values.Contains(member.S),
+        ({ KindCase: Kind.Ss } value, { KindCase: Kind.S } member) => value.Ss.Values.Select(text => order.SortTextOf(text))
+            .Contains(order.SortTextOf(member.S), StringComparer.Ordinal),
         ({ KindCase: Kind.Ns } value, { KindCase: Kind.N } member) => value.Ns.Values.Contains(member.N),
         ({ KindCase: Kind.Bs } value, { KindCase: Kind.B } member) => value.Bs.Values.Contains(member.B),
-        ({ KindCase: Kind.L } value, var element) => value.L.Values.Contains(element),
+        ({ KindCase: Kind.L } value, var element) => value.L.Values.Any(candidate => order.AreEqual(candidate, element)),
         _ => false,
     };
 

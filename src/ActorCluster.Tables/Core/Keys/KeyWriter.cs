@@ -6,7 +6,7 @@ using ActorCluster.Tables.Values;
 namespace ActorCluster.Tables.Keys;
 
 /// <summary>
-/// Encodes composite keys so that the bytes sort like the sequence of parts: strings by their UTF-8 bytes, numbers by value, and binaries by unsigned
+/// Encodes composite keys so that the bytes sort like the sequence of parts: strings in their given order, numbers by value, and binaries by unsigned
 /// byte. No encoded part is a prefix of another of the same type.
 /// </summary>
 sealed class KeyWriter
@@ -52,13 +52,14 @@ sealed class KeyWriter
 
     /// <summary>Appends a string, number or binary.</summary>
     /// <exception cref="ArgumentException">The value has another type.</exception>
-    public KeyWriter Add(AttributeValue value)
+    public KeyWriter Add(AttributeValue value, ValueOrder order = ValueOrder.Bytes)
     {
         switch (value.KindCase)
         {
             case AttributeValue.KindOneofCase.S:
                 var start = Length;
-                AddRaw(value.S);
+                AddRaw(order.SortTextOf(value.S));
+                if (order != ValueOrder.Bytes) SortAsUtf16(_bytes.AsSpan(start..Length));
                 End(start);
                 break;
             case AttributeValue.KindOneofCase.B:
@@ -77,9 +78,9 @@ sealed class KeyWriter
     }
 
     /// <summary>Appends a string or binary as a prefix, which matches all values that start with it.</summary>
-    public KeyWriter AddStart(AttributeValue value)
+    public KeyWriter AddStart(AttributeValue value, ValueOrder order = ValueOrder.Bytes)
     {
-        Add(value);
+        Add(value, order == ValueOrder.Bytes ? order : ValueOrder.Ordinal);
         Length -= 2; // drops the terminator
         return this;
     }
@@ -95,6 +96,13 @@ sealed class KeyWriter
         var next = start[..length].ToArray();
         next[^1]++;
         return next;
+    }
+
+    /// <summary>In UTF-16, U+E000 to U+FFFF follow the surrogates. So their lead bytes move above all that UTF-8 uses.</summary>
+    static void SortAsUtf16(Span<byte> utf8)
+    {
+        utf8.Replace((byte)0xee, (byte)0xf5);
+        utf8.Replace((byte)0xef, (byte)0xf6);
     }
 
     /// <summary>Terminates a string or binary: 00 is escaped as 00 FF, and 00 01 is the terminator, so a value sorts before its extensions.</summary>

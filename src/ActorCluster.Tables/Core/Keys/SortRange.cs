@@ -32,26 +32,28 @@ static class SortRange
     /// <param name="condition">The sort key condition.</param>
     /// <param name="value">The value to compare with.</param>
     /// <param name="highest">The upper bound for <see cref="SortCondition.Between"/>.</param>
-    public static PositionRange Of(ReadOnlySpan<byte> start, SortCondition condition, AttributeValue? value = null, AttributeValue? highest = null)
+    /// <param name="order">The order of the sort key.</param>
+    public static PositionRange Of(
+        ReadOnlySpan<byte> start, SortCondition condition, AttributeValue? value = null, AttributeValue? highest = null, ValueOrder order = default)
     {
         var first = start.ToArray();
         var end = KeyWriter.After(start);
         return condition switch
         {
             SortCondition.Any => new(first, end),
-            SortCondition.Equal => new(At(start, value!), After(start, value!)),
-            SortCondition.Less => new(first, At(start, value!)),
-            SortCondition.LessOrEqual => new(first, After(start, value!)),
-            SortCondition.Greater => new(After(start, value!)!, end),
-            SortCondition.GreaterOrEqual => new(At(start, value!), end),
-            SortCondition.Between => new(At(start, value!), After(start, highest!)),
-            _ => Beginning(new KeyWriter().AddRaw(start).AddStart(value!).ToArray()),
+            SortCondition.Equal => new(At(start, value!, order), After(start, value!, order)),
+            SortCondition.Less => new(first, At(start, value!, order)),
+            SortCondition.LessOrEqual => new(first, After(start, value!, order)),
+            SortCondition.Greater => new(After(start, value!, order)!, end),
+            SortCondition.GreaterOrEqual => new(At(start, value!, order), end),
+            SortCondition.Between => new(At(start, value!, order), After(start, highest!, order)),
+            _ => Beginning(new KeyWriter().AddRaw(start).AddStart(value!, order).ToArray()),
         };
     }
 
     static PositionRange Beginning(byte[] start) => new(start, KeyWriter.After(start));
 
-    static byte[] At(ReadOnlySpan<byte> start, AttributeValue value) => new KeyWriter().AddRaw(start).Add(value).ToArray();
+    static byte[] At(ReadOnlySpan<byte> start, AttributeValue value, ValueOrder order) => new KeyWriter().AddRaw(start).Add(value, order).ToArray();
 
-    static byte[]? After(ReadOnlySpan<byte> start, AttributeValue value) => KeyWriter.After(At(start, value));
+    static byte[]? After(ReadOnlySpan<byte> start, AttributeValue value, ValueOrder order) => KeyWriter.After(At(start, value, order));
 }

@@ -50,9 +50,27 @@ static class TableKeys
     public static KeyWriter StartOf(TableDefinition table, Item key) =>
         Append(new KeyWriter().Add(HashOf(RouteOf(table, key))), table.Key.Partition, key);
 
+    /// <summary>Returns an item's key attributes in a spelling that is the same for all equal keys, such as an instant with any offset.</summary>
+    public static Item CanonicalKeyOf(TableDefinition table, Item item)
+    {
+        var key = new Item();
+        foreach (var part in table.Key.Partition.Concat(table.Key.Sort))
+            if (item.Find(part.Name) is { } value) key.Set(part.Name, value.HasS ? AttributeValues.Text(part.Order.SortTextOf(value.S)) : value);
+        return key;
+    }
+
+    /// <summary>Returns the keys of a table and of its indexes.</summary>
+    public static IEnumerable<TableKey> KeysOf(TableDefinition table) => table.Indexes.Select(index => index.Key).Prepend(table.Key);
+
+    /// <summary>Makes a key compare as in a table of the text form.</summary>
+    public static void RemoveOrders(TableKey key)
+    {
+        foreach (var part in key.Partition.Concat(key.Sort)) part.Order = ValueOrder.Bytes;
+    }
+
     static KeyWriter Append(KeyWriter writer, RepeatedField<KeyAttribute> parts, Item key)
     {
-        for (var i = 0; i < parts.Count; i++) writer.Add(key.Find(parts[i].Name)!);
+        for (var i = 0; i < parts.Count; i++) writer.Add(key.Find(parts[i].Name)!, parts[i].Order);
         return writer;
     }
 
@@ -66,7 +84,7 @@ static class TableKeys
         foreach (var part in index.Key.Partition.Concat(index.Key.Sort))
         {
             if (item.Find(part.Name) is not { } value || !Fits(value, part.Type) || IsEmpty(value)) return null;
-            writer.Add(value);
+            writer.Add(value, part.Order);
         }
 
         if (BytesOf(index.Key.Partition, item) > MaxPartitionBytes || BytesOf(index.Key.Sort, item) > MaxSortBytes) return null;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
+using ActorCluster.Tables.Typed;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Tests.Upgrades.Release2c7ade7c;
@@ -105,6 +106,21 @@ public sealed class ReleaseDataTests : IAsyncLifetime
         all = [.. all.Select(reading => reading with { Number = -reading.Number - 1 })];
         await table.PutAllAsync(all);
         AssertSame(all, await table.ScanAsync().ToListAsync(Soon));
+
+        if (times.Distinct().Count() < times.Length)
+        {
+            var collision = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Tables.MigrateAsync<Reading<TTime>>(name));
+            Assert.Contains("are equal in .NET", collision.Message, StringComparison.Ordinal);
+            AssertSame(all, await table.ScanAsync().ToListAsync(Soon));
+            return;
+        }
+
+        Assert.True(await client.Tables.MigrateAsync<Reading<TTime>>(name));
+        AssertSame(all, await table.ScanAsync().ToListAsync(Soon));
+        var (first, sorted) = (all[0].Round, times.Order().ToArray());
+        Assert.Equal(sorted[2..], await table.QueryAsync(first, KeyRange.Above(sorted[1])).Select(reading => reading.At).ToListAsync(Soon));
+        var byTime = table.QueryAsync(times[1], options: new() { Index = StoredTables.ByTime });
+        AssertSame(all.Where(reading => reading.At.Equals(times[1])), await byTime.ToListAsync(Soon));
 
         void AssertSame(IEnumerable<Reading<TTime>> expected, IEnumerable<Reading<TTime>?> actual) =>
             Assert.Equal(TextsOf(expected), TextsOf(actual));

@@ -11,6 +11,9 @@ class Binder(Reader reader, ExpressionAttributes attributes)
         ["attribute_exists", "attribute_not_exists", "attribute_type", "begins_with", "contains", "size"];
     protected static readonly string[] UpdateFunctions = ["if_not_exists", "list_append"];
 
+    /// <inheritdoc cref="ExpressionAttributes.OrdersStrings"/>
+    protected bool OrdersStrings => attributes.OrdersStrings;
+
     protected ExpressionException Wrong(string problem) => reader.Wrong(problem);
 
     protected AttributeValue ValueOf(Term value) => attributes.Value(value.Text)

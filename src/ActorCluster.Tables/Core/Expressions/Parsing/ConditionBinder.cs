@@ -65,7 +65,7 @@ sealed class ConditionBinder(Reader reader, ExpressionAttributes attributes) : B
     {
         var operands = Operands(term);
         CheckOrdered(term.Text, operands);
-        if (operands[1].Value is { } lowest && operands[2].Value is { } highest)
+        if (operands[1].Value is { } lowest && operands[2].Value is { } highest && !(OrdersStrings && (lowest.HasS || highest.HasS)))
         {
             var bounds = $"lower bound operand: {Shown(lowest)}, upper bound operand: {Shown(highest)}";
             if (AttributeValues.Order(lowest, highest) is not { } order)

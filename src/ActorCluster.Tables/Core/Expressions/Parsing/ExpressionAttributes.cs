@@ -17,6 +17,9 @@ sealed class ExpressionAttributes(
     /// <summary>Gets a value that indicates whether names may be Amazon DynamoDB reserved words, such as <c>total</c> or <c>name</c>.</summary>
     public bool TakesReservedWords { get; init; }
 
+    /// <summary>Gets a value that indicates whether the caller chooses the order of strings, and so checks such bounds of BETWEEN itself.</summary>
+    public bool OrdersStrings { get; init; }
+
     /// <summary>Gets an empty instance, for expressions without placeholders.</summary>
     public static ExpressionAttributes None => new();
 

@@ -8,7 +8,14 @@ namespace ActorCluster.Tables.Expressions.Parsing;
 /// <param name="Condition">The comparison.</param>
 /// <param name="Value">The value to compare with.</param>
 /// <param name="Highest">The upper bound for <see cref="SortCondition.Between"/>.</param>
-sealed record KeyTerm(string Name, SortCondition Condition, AttributeValue Value, AttributeValue? Highest = null);
+sealed record KeyTerm(string Name, SortCondition Condition, AttributeValue Value, AttributeValue? Highest = null)
+{
+    /// <summary>Gets the order of the key attribute, once the term has been checked against the key schema.</summary>
+    public ValueOrder Order { get; init; }
+
+    /// <summary>Returns the matching positions, given their common prefix.</summary>
+    public PositionRange From(byte[] start) => SortRange.Of(start, Condition, Value, Highest, Order);
+}
 
 /// <summary>Splits a key condition into terms. The caller must check the terms against the table's key schema.</summary>
 sealed class KeyConditions(Reader reader)
