@@ -11,7 +11,7 @@ public sealed class OrderPropertyTests
     const int Rows = 16;
     const int Probes = 3;
 
-    /// <summary>The starts of the hours that Berlin and Newfoundland skip or repeat.</summary>
+    /// <summary>The hours that are invalid or ambiguous in Berlin and Newfoundland.</summary>
     static readonly DateTime[] Hours = [new(2026, 3, 29, 2, 0, 0), new(2026, 10, 25, 2, 0, 0), new(2026, 3, 8, 2, 0, 0), new(2026, 11, 1, 1, 0, 0)];
 
     static readonly long[] Ticks =

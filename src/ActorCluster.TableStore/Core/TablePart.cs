@@ -9,7 +9,6 @@ using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.TableStore.Transactions;
 using ActorCluster.Tables.Keys;
-using ActorCluster.Tables.Values;
 using Google.Protobuf;
 
 namespace ActorCluster.TableStore;

@@ -11,7 +11,7 @@ namespace ActorCluster.Tables.Calls;
 /// name. Invariant: as long as both tables can be read, neither accepts writes, so a caller with a cached definition reads nothing stale.
 /// </summary>
 /// <remarks>
-/// The catalog entry records each step, and every step can be repeated. So a caller resumes an interrupted migration, and callers can run at once.
+/// The catalog entry records each step, and every step is idempotent. So any caller resumes a migration, even concurrently with others.
 /// </remarks>
 /// <param name="tables">Sends the requests.</param>
 /// <param name="admin">Changes the catalog entry.</param>

@@ -94,7 +94,8 @@ sealed class TypedExpressions(string name, ItemMapper mapper, Type itemType)
     ItemUpdate Adapt(ItemUpdate update)
     {
         foreach (var set in update.Sets.Where(set => IsInstant(set.Path))) ToInstants(set.Value);
-        foreach (var change in update.Adds.Where(change => IsInstant(change.Path))) change.Value = StoredTimes.ToInstants(change.Value);
+        foreach (var change in update.Adds.Concat(update.Deletes).Where(change => IsInstant(change.Path)))
+            change.Value = StoredTimes.ToInstants(change.Value);
         return update;
 
         bool IsInstant(DocumentPath path) => TypeOrders.Of(mapper.CodecAt(itemType, path)) == ValueOrder.Instant;
