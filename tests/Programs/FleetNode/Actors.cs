@@ -58,15 +58,15 @@ public sealed class Sensor(Journal journal) : IActor
     }
 }
 
+/// <summary>A grain's handler can run again after a change of leader, so its state is what counts.</summary>
 [Grain(Name)]
-public sealed class DurableVehicle(Journal journal) : VehicleBase<VehicleState>
+public sealed class DurableVehicle : VehicleBase<VehicleState>
 {
     public const string Name = "Vehicle";
 
     protected override Done Move(Work message)
     {
-        State.Moves++;
-        journal.Add(message);
-        return new Done();
+        if (message.Id.Length > 0) State.Moves.Add(message.Id);
+        return new Done { Stored = State.Moves.Count(id => id == message.Id) };
     }
 }

@@ -74,14 +74,14 @@ public sealed class Driver(ClusterNode node, Journal journal, bool hasRoutes, bo
     /// <summary>Before the conversion, this does what the client that Proto.Cluster generates does.</summary>
     async Task MoveAsync(string identity, Work work)
     {
-        if (isDurable)
-        {
-            await node.Grains.Vehicle(identity, DurableVehicle.Name).MoveAsync(work);
-            return;
-        }
-
-        var response = await node.Cluster.RequestAsync<object>(
-            identity, DurableVehicle.Name, new GrainRequestMessage(0, work), CancellationTokens.FromSeconds(30));
-        if (response is not GrainResponseMessage { ResponseMessage: Done }) throw new NotSupportedException($"Unknown response {response}");
+        var done = isDurable
+            ? await node.Grains.Vehicle(identity, DurableVehicle.Name).MoveAsync(work)
+            : await node.Cluster.RequestAsync<object>(
+                identity, DurableVehicle.Name, new GrainRequestMessage(0, work), CancellationTokens.FromSeconds(30)) switch
+            {
+                GrainResponseMessage { ResponseMessage: Done reply } => reply,
+                var other => throw new NotSupportedException($"Unknown response {other}"),
+            };
+        for (var i = 0; i < done.Stored; i++) journal.Add(work);
     }
 }
