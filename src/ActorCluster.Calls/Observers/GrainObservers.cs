@@ -8,15 +8,17 @@ public static class GrainObservers
 {
     /// <summary>
     /// Returns a reference to an object, which can be passed to grains. The object receives their notifications one at a time, and is kept alive
-    /// until the reference is deleted. Another call for the same object and interface only returns the same reference.
+    /// until the reference is deleted. Another call for the same object and interface returns the same reference.
     /// </summary>
     /// <typeparam name="T">The observer interface.</typeparam>
     /// <param name="caller">The client, or the node's grain caller.</param>
     /// <param name="observer">The object to notify.</param>
     /// <param name="onGap">
     /// Runs between notifications when some may have been lost, or when grains may have removed the subscription. Subscribe again and reload there.
+    /// The reference keeps every different callback that it is given, and runs them in that order.
     /// </param>
     /// <exception cref="ArgumentException">The type is not an observer interface, or the object is a reference or a grain.</exception>
+    /// <exception cref="InvalidOperationException">The reference already has 10,000 different callbacks.</exception>
     public static T CreateObjectReference<T>(this IGrainCaller caller, T observer, Func<Task>? onGap = null) where T : IGrainObserver
     {
         ArgumentNullException.ThrowIfNull(observer);

@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Calls.Observers;
@@ -7,11 +8,15 @@ namespace ActorCluster.Calls.Observers;
 /// <param name="target">The application's object.</param>
 /// <param name="methods">The methods of its interface.</param>
 /// <param name="caller">The caller of the grain references in arguments.</param>
-/// <param name="onGap">Is called when notifications may have been lost.</param>
-sealed class LocalObserver(ObserverRegistry registry, object target, ObserverMethod[] methods, IGrainCaller caller, Func<Task>? onGap)
+sealed class LocalObserver(ObserverRegistry registry, object target, ObserverMethod[] methods, IGrainCaller caller)
 {
+    /// <summary>The gap callback from which the current code was called.</summary>
+    static readonly AsyncLocal<Func<Task>?> CallingOnGap = new();
+
+    readonly OrderedDictionary<Func<Task>, MethodInfo> _onGap = [];
     readonly NotificationQueue _queue = new(registry.Budget);
     readonly CancellationTokenSource _deleted = new();
+    Func<Task>? _runningOnGap;
     ulong _next;
     bool _isRunning;
     bool _hasGap;
@@ -25,10 +30,23 @@ sealed class LocalObserver(ObserverRegistry registry, object target, ObserverMet
         Start();
     }
 
+    /// <summary>Adds a callback that runs when notifications may have been lost, unless the observer has it already.</summary>
+    public void AddOnGap(Func<Task> onGap)
+    {
+        // A lambda that subscribes again passes a new instance of itself, and those would double with every gap.
+        var isRenewal = _runningOnGap is not null && ReferenceEquals(CallingOnGap.Value, _runningOnGap);
+        if (isRenewal ? _onGap.ContainsValue(onGap.Method) : _onGap.ContainsKey(onGap)) return;
+        if (_onGap.Count == ObserverLimits.GapCallbacks)
+            throw new InvalidOperationException(
+                $"The observer {target.GetType()} has reached its limit of {ObserverLimits.GapCallbacks} onGap callbacks. "
+                + "To renew a subscription, pass the same delegate or none, or keep the reference.");
+        _onGap.Add(onGap, onGap.Method);
+    }
+
     public void ReportGap()
     {
         _hasGap = true;
-        if (onGap is not null) Start();
+        if (_onGap.Count > 0) Start();
     }
 
     public void Delete()
@@ -50,9 +68,8 @@ sealed class LocalObserver(ObserverRegistry registry, object target, ObserverMet
         {
             try
             {
-                if (notification is not null)
-                    await Find(notification.Method).InvokeAsync(target, notification.Arguments, caller, _deleted.Token).ConfigureAwait(false);
-                else if (onGap is not null) await onGap().ConfigureAwait(false);
+                if (notification is null) await RunOnGapAsync().ConfigureAwait(false);
+                else await Find(notification.Method).InvokeAsync(target, notification.Arguments, caller, _deleted.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (_deleted.IsCancellationRequested)
             {
@@ -60,10 +77,29 @@ sealed class LocalObserver(ObserverRegistry registry, object target, ObserverMet
             }
             catch (Exception e)
             {
-                if (notification is null) registry.Log.GapCallbackFailed(e, target.GetType());
-                else registry.Log.Dropped(DropReason.Failed, 1, e);
+                registry.Log.Dropped(DropReason.Failed, 1, e);
             }
         }
+    }
+
+    async Task RunOnGapAsync()
+    {
+        Func<Task>[] callbacks;
+        lock (registry.Gate) callbacks = [.. _onGap.Keys];
+        foreach (var onGap in callbacks.TakeWhile(_ => !_deleted.IsCancellationRequested))
+        {
+            lock (registry.Gate) CallingOnGap.Value = _runningOnGap = onGap;
+            try
+            {
+                await onGap().ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is not OperationCanceledException || !_deleted.IsCancellationRequested)
+            {
+                registry.Log.GapCallbackFailed(e, target.GetType());
+            }
+        }
+
+        lock (registry.Gate) _runningOnGap = null;
     }
 
     /// <summary>Takes the next notification, or null for a gap. Gaps alternate with notifications, so they cannot starve the queue.</summary>

@@ -22,6 +22,9 @@ static class ObserverLimits
     /// <summary>The maximum number of notifications in a response, and therefore of deleted observers in a poll.</summary>
     public const int BatchCount = (BatchBytes / OverheadBytes) + 1;
 
+    /// <summary>The maximum number of different <c>onGap</c> callbacks of one observer.</summary>
+    public const int GapCallbacks = 10_000;
+
     /// <summary>The maximum number of processes for which a node has a queue.</summary>
     public const int Processes = 100_000;
 

@@ -53,18 +53,19 @@ sealed class ObserverRegistry
     /// <summary>Gets the function that runs an action later, outside the current turn and its execution context.</summary>
     public Action<Action> Schedule { get; init; } = static action => ThreadPool.UnsafeQueueUserWorkItem(static run => run(), action, false);
 
-    /// <summary>Registers an object, or returns the reference that it already has for the interface.</summary>
+    /// <summary>Registers an object, or returns the reference that it already has for the interface, and adds the callback to it.</summary>
     public ObserverReference Add(Type contract, object target, IGrainCaller caller, Func<Task>? onGap)
     {
         var reference = ObserverInterfaces.Create(contract, new(Process, BitConverter.ToUInt64(_randomBytes(sizeof(ulong)))));
-        var observer = new LocalObserver(this, target, reference.Methods, caller, onGap);
         lock (Gate)
         {
             if (_isClosed) throw new ObjectDisposedException(null, "Cannot create an observer reference, because its client or node has stopped.");
             if (!_references.TryGetValue(target, out var references)) _references[target] = references = [];
-            if (references.Find(contract.IsInstanceOfType) is { } known) return known;
-            references.Add(reference);
-            _observers.Add(reference.Id.Number, observer);
+            if (references.Find(contract.IsInstanceOfType) is { } known) reference = known;
+            else references.Add(reference);
+            if (!_observers.TryGetValue(reference.Id.Number, out var observer))
+                _observers[reference.Id.Number] = observer = new LocalObserver(this, target, reference.Methods, caller);
+            if (onGap is not null) observer.AddOnGap(onGap);
             if (_isUsed) return reference;
             _isUsed = true;
         }
