@@ -32,18 +32,19 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
     Entry ReadInterface(INamedTypeSymbol type)
     {
         var style = JsonStyle.Of(type);
+        var methods = InterfaceReader.VisibleMembersOf(type).OfType<IMethodSymbol>().ToList();
         return new Entry("interface", NameOf(type), symbol: type)
             .With("kind", WireNames.KindOf(type)).With("naming", style.Naming)
             .With("alias", WireNames.Values(type, "WireAlias").Select(alias => alias + Generics.SuffixOf(type)))
             .With("key", type.AllInterfaces.Select(marker => marker.Name).Intersect(KeyMarkers))
-            .With(InterfaceReader.VisibleMembersOf(type).OfType<IMethodSymbol>().Select(method => ReadMethod(method, style)));
+            .With(methods.Select(method => ReadMethod(method, WireNames.Among(method, methods, isGrain: true), style)));
     }
 
-    Entry ReadMethod(IMethodSymbol method, JsonStyle style)
+    Entry ReadMethod(IMethodSymbol method, string name, JsonStyle style)
     {
         var result = method.ReturnType is INamedTypeSymbol { Arity: 1 } task ? _types.Describe(task.TypeArguments[0], style) : "";
         if (InterfaceReader.IsStream(method.ReturnType)) result = $"stream<{result}>";
-        return new Entry("method", WireNames.OfGrainMethod(method), result, method)
+        return new Entry("method", name, result, method)
             .With("alias", WireNames.Values(method, "WireAlias")).With("removed", WireNames.Values(method, "WireRemoved"))
             .With(method.Parameters.Where(p => !InterfaceReader.IsToken(p.Type)).Select(p => ReadParameter(p, style)));
     }

@@ -111,21 +111,21 @@ static class InterfaceReader
         _ => null,
     };
 
-    static InterfaceMethod Read(IMethodSymbol method, List<IMethodSymbol> all) => Read(method) with
+    static InterfaceMethod Read(IMethodSymbol method, List<IMethodSymbol> all) => Read(method, WireNames.Among(method, all, isGrain: true)) with
     {
         IsOverload = all.Count(other => other.Name == method.Name) > 1,
         Hidden = Redeclarations.HiddenBy(method)
             .Where(hidden => hidden is { DeclaredAccessibility: Accessibility.Public } and ({ IsAbstract: true } or { IsVirtual: true }))
-            .Select(Read).ToItems(),
+            .Select(hidden => Read(hidden, WireNames.Of(hidden))).ToItems(),
     };
 
-    static InterfaceMethod Read(IMethodSymbol method)
+    static InterfaceMethod Read(IMethodSymbol method, string wireName)
     {
         var returns = (INamedTypeSymbol)method.ReturnType;
         var token = method.Parameters.LastOrDefault() is { } last && IsToken(last.Type) ? last : null;
         return new(
             method.Name,
-            WireNames.OfGrainMethod(method),
+            wireName,
             returns.ToDisplayString(Full),
             returns.IsGenericType ? returns.TypeArguments[0].ToDisplayString(Full) : "",
             returns.Name == "ValueTask",

@@ -9,9 +9,19 @@ static class WireNames
     /// <summary>Returns the name that callers send.</summary>
     public static string Of(ISymbol symbol) => PinnedOn(symbol) ?? (symbol is IMethodSymbol method ? Overloads.NameOf(method) : symbol.Name);
 
-    /// <summary>A redeclaration keeps the name of the method that it hides. That of an observer is an overload.</summary>
-    public static string OfGrainMethod(IMethodSymbol method) =>
-        PinnedOn(method) ?? (Redeclarations.HiddenBy(method).FirstOrDefault() is { } hidden ? OfGrainMethod(hidden) : Overloads.NameOf(method));
+    /// <summary>
+    /// Returns the name that callers send for one of the methods of an interface. Methods that become overloads only there, such as those of
+    /// <c>IHandles&lt;Open&gt;</c> and <c>IHandles&lt;Close&gt;</c>, are named by their parameter types too.
+    /// </summary>
+    public static string Among(IMethodSymbol method, IEnumerable<IMethodSymbol> methods, bool isGrain)
+    {
+        var name = Declared(method);
+        var isPinned = (isGrain ? Redeclarations.HiddenBy(method) : []).Prepend(method).Any(declaration => PinnedOn(declaration) is not null);
+        var isTaken = methods.Any(other => other.Name == method.Name && !Overloads.HaveSameSignature(other, method) && Declared(other) == name);
+        return isTaken && !isPinned ? Overloads.WithTypes(method) : name;
+
+        string Declared(IMethodSymbol one) => isGrain ? OfGrainMethod(one) : Of(one);
+    }
 
     public static string? PinnedOn(ISymbol symbol) => Values(symbol, "WireName").FirstOrDefault();
 
@@ -44,7 +54,7 @@ static class WireNames
         var owners = new Dictionary<string, IMethodSymbol>();
         foreach (var method in methods)
         {
-            foreach (var name in AcceptedBy(method, InterfaceReader.IsGrainInterface(type) ? OfGrainMethod(method) : Of(method)))
+            foreach (var name in AcceptedBy(method, Among(method, methods, InterfaceReader.IsGrainInterface(type))))
             {
                 if (!owners.TryGetValue(name, out var other)) owners.Add(name, method);
                 else yield return Problem.At(method, Rules.MethodNameConflict, Display(other), Display(method), name);
@@ -53,6 +63,10 @@ static class WireNames
             foreach (var problem in CheckSyntax(method).Concat(CheckParameters(method))) yield return problem;
         }
     }
+
+    /// <summary>A redeclaration keeps the name of the method that it hides. That of an observer is an overload.</summary>
+    static string OfGrainMethod(IMethodSymbol method) =>
+        PinnedOn(method) ?? (Redeclarations.HiddenBy(method).FirstOrDefault() is { } hidden ? OfGrainMethod(hidden) : Overloads.NameOf(method));
 
     static IEnumerable<Problem> CheckParameters(IMethodSymbol method)
     {

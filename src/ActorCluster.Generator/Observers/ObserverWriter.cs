@@ -31,13 +31,14 @@ static class ObserverWriter
         code.Line($"[assembly: {Runtime}ObserverInterface({declaredArgument}typeof({name}{unbound}))]");
         code.ObsoleteIf(restrictions.HasErrors);
         code.Open($"file sealed class {name}{parameters} : {Runtime}ObserverReference, {constrained}");
-        for (var i = 0; i < methods.Count; i++) WriteMethod(code, contract, methods[i], i);
+        for (var i = 0; i < methods.Count; i++)
+            WriteMethod(code, contract, methods[i], WireNames.Among(methods[i], methods, isGrain: false), i);
         code.Line($"protected override {Runtime}ObserverMethod[] GetMethods() => "
             + $"new {Runtime}ObserverMethod[] {{ {List(methods.Select((_, i) => $"Method{i}"))} }};");
         return code.Close().ToString();
     }
 
-    static void WriteMethod(CodeWriter code, string contract, IMethodSymbol method, int index)
+    static void WriteMethod(CodeWriter code, string contract, IMethodSymbol method, string wireName, int index)
     {
         var sent = method.Parameters.Where(p => !InterfaceReader.IsToken(p.Type)).ToList();
         var message = sent.Count switch { 0 => Empty, 1 => sent[0].Type.ToDisplayString(Full), _ => $"Arguments{index}" };
@@ -57,7 +58,7 @@ static class ObserverWriter
         code.Line($"    typeof({contract}),");
         code.Line($"    {TypeOf(method.ContainingType)}.GetMethod(\"{method.Name}\", "
             + $"new global::System.Type[] {{ {List(method.Parameters.Select(p => TypeOf(p.Type)))} }})!,");
-        code.Line($"    \"{WireNames.Of(method)}\",");
+        code.Line($"    \"{wireName}\",");
         code.Line($"    static (target, message, ct) => {invoke});").Line();
 
         var given = List(sent.Select(p => $"p{p.Ordinal}"));

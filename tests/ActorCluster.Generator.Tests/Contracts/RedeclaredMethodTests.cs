@@ -33,6 +33,16 @@ public sealed class RedeclaredMethodTests
     }
 
     [Fact]
+    public void A_second_base_renames_an_inherited_method_unless_a_redeclaration_pins_it()
+    {
+        const string Deployed = "public interface IHandles<T> { Task Handle(T item); } public interface ITicket : IGrain, IHandles<int> { }";
+        var (recorded, changed) = (ContractBuild.Record(Deployed), Deployed.Replace("IHandles<int>", "IHandles<int>, IHandles<string>"));
+        Assert.Contains("[WireName(\"Handle\")]", ContractBuild.Error(changed, recorded));
+        var pinned = changed.Replace("{ }", "{ [WireName(\"Handle\")] new Task Handle(int item); }");
+        Assert.Contains("method Handle_String", ContractBuild.Record(pinned, recorded));
+    }
+
+    [Fact]
     public void The_redeclaration_of_an_observer_keeps_the_name_of_an_overload()
     {
         var source = "interface IScreen : IGrainObserver { void Show(int n); } interface IWide : IScreen { new void Show(int n); }";
