@@ -28,7 +28,7 @@ public class ContractFileTests(Installation installed)
         {
             var (code, output) = await BuildAsync(folder, Renamed, server);
             Assert.Equal(1, code);
-            Assert.Matches("""error ACTOR015: .*\[JsonPropertyName\("Cents"\)\]""", output);
+            Assert.Matches("""error ACTOR015: .*\[WireName\("Cents"\)\]""", output);
         }
 
         await AssertBuildsAsync(folder, Renamed, "-p:GrainContracts=off");

@@ -47,7 +47,7 @@ public static class GrainFormat
     {
         Read = static bytes => Decode(GrainJsonAttribute.SerializerOf(null), typeof(T), bytes) is var read && read.Renamed is null
             ? (T)read.Value!
-            : throw new InvalidDataException($"{read.Renamed}. Keep the name of a renamed property with [JsonPropertyName]."),
+            : throw new InvalidDataException($"{read.Renamed}. Keep the name of a renamed property with [WireName]."),
     };
 
     /// <summary>

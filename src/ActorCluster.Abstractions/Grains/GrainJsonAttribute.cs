@@ -27,7 +27,8 @@ public sealed class GrainJsonAttribute(Type context) : Attribute
     /// </summary>
     internal static JsonSerializerOptions OptionsOf(Type type) => WithFields.GetOrAdd((DeclaredOptions(type), RegisteredConverters.All), static key =>
     {
-        var options = new JsonSerializerOptions(key.Declared) { IncludeFields = true };
+        var resolver = key.Declared.TypeInfoResolver!.WithAddedModifier(PinnedNames.Apply);
+        var options = new JsonSerializerOptions(key.Declared) { IncludeFields = true, TypeInfoResolver = resolver };
         RegisteredConverters.AddTo(options);
         options.MakeReadOnly();
         return options;

@@ -96,7 +96,7 @@ sealed class EventType
     object Read(ByteString bytes, bool isDelivery) => _parser?.ParseFrom(bytes) ?? GrainFormat.Decode(_serializer, Type, bytes) switch
     {
         { Renamed: { } renamed } => throw new NotDeployedException(
-            $"Cannot read {Names[0]}: {renamed}. Deploy the publisher's version here, or keep the property's name with [JsonPropertyName]."),
+            $"Cannot read {Names[0]}: {renamed}. Deploy the publisher's version here, or keep the property's name with [WireName]."),
         { Dropped: { } dropped } when isDelivery && (!HasDiscriminator || IsPublishedType(bytes)) => throw new NotDeployedException(
             $"Cannot read {Names[0]}: {dropped}. Deploy the publisher's version here, or declare the property with [JsonIgnore]."),
         var read => read.Value ?? throw new InvalidDataException($"Cannot read {Names[0]}: an event cannot be null."),

@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Interfaces;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -80,7 +81,11 @@ sealed class StoredMembers(Compilation compilation, JsonStyle style)
 
     static string Stem(string name) => name.StartsWith("m_", StringComparison.Ordinal) ? name.Substring(2) : name.TrimStart('_');
 
-    static string NameOf(ISymbol member, string otherwise) => JsonStyle.NameIn(member, "JsonPropertyName") ?? otherwise;
+    /// <summary>In a positional record, <c>[WireName]</c> is on the constructor's parameter.</summary>
+    static string NameOf(ISymbol member, string otherwise) =>
+        member.ContainingType.InstanceConstructors.SelectMany(constructor => constructor.Parameters).Where(parameter => parameter.Name == member.Name)
+            .Prepend(member).Select(WireNames.PinnedOn).FirstOrDefault(name => name is not null)
+        ?? JsonStyle.NameIn(member, "JsonPropertyName") ?? otherwise;
 
     static bool IsPublic(ISymbol member) => member.DeclaredAccessibility == Accessibility.Public;
 

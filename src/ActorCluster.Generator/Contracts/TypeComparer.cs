@@ -118,7 +118,7 @@ sealed class TypeComparer(Entry recorded, Entry current)
 
             if (member.Keyword == "member" && now.Find("ignored", member.Name) is null && (added.Count > 0 || !usage.IsStored))
                 Report(member, added.Find(other => other.Value == member.Value) ?? now, usage, $"{name} was removed or renamed",
-                    $"Add [JsonPropertyName(\"{member.Name}\")] to the renamed member, or keep the removed one with [JsonIgnore]");
+                    $"Add [WireName(\"{member.Name}\")] to the renamed member, or keep the removed one with [JsonIgnore]");
             else if (IsRequired(member))
                 Report(member, now, usage, $"{name} was removed, but the old version requires it", "First deploy a version that does not require it");
 

@@ -25,7 +25,7 @@ public sealed class StoredNameTests
     [InlineData("class S : B; class B { int _old; }", "_old")]
     [InlineData("class S { int old { get; set; } }", "old")]
     public void Renaming_a_private_member_is_an_error(string state, string name) => Assert.Contains(
-        $"[JsonPropertyName(\"{name}\")]", ContractBuild.Error(Grain + state.Replace("old", "fresh"), ContractBuild.Record(Grain + state)));
+        $"[WireName(\"{name}\")]", ContractBuild.Error(Grain + state.Replace("old", "fresh"), ContractBuild.Record(Grain + state)));
 
     [Fact]
     public void An_alias_permits_a_rename_and_must_then_stay()

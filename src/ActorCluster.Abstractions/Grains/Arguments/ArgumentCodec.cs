@@ -90,7 +90,7 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
         var problem = read.Renamed ?? (read.Dropped is null || ObserverInterfaces.Contains(method.Interface) ? null : read.Dropped);
         return problem is null ? read.Value : throw new NotDeployedException(
             $"Invalid argument of {method}: {problem}. Deploy the caller's version here, keep the name of a renamed property with "
-            + "[JsonPropertyName], or declare a removed one with [JsonIgnore].");
+            + "[WireName], or declare a removed one with [JsonIgnore].");
     }
 
     TMessage Bind(ByteString arguments, CallSignature? signature)

@@ -28,7 +28,8 @@ sealed class CodecCatalog
     {
         Purpose = purpose;
         // A new resolver keeps the options from sharing the cached contracts of equal options, which hot reload may have outdated.
-        Options = new(options) { TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, new DefaultJsonTypeInfoResolver()) };
+        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, new DefaultJsonTypeInfoResolver());
+        Options = new(options) { TypeInfoResolver = resolver.WithAddedModifier(PinnedNames.Apply) };
         RegisteredConverters.AddTo(Options);
         Options.MakeReadOnly();
         MaxDepth = options.MaxDepth == 0 ? 64 : options.MaxDepth;

@@ -236,7 +236,7 @@ sealed class MemberDiscovery
     JsonNumberHandling? NumberHandlingOf(MemberInfo source) =>
         source.GetCustomAttribute<JsonNumberHandlingAttribute>()?.Handling ?? _info?.NumberHandling;
 
-    string JsonName(MemberInfo source, string? name) => source.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name
+    string JsonName(MemberInfo source, string? name) => PinnedNames.Of(source) ?? source.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name
         ?? (name is null ? HiddenName((FieldInfo)source) : _catalog.Options.PropertyNamingPolicy?.ConvertName(name) ?? name);
 
     bool IsTaken(string name) => Members.Exists(m => _catalog.NameComparer.Equals(m.Name, name));
