@@ -55,6 +55,7 @@ public static class ActorClusterServices
         });
         if (plainKinds.Count > 0) ProtoActorServices.AddMessagesOf(services, options.Method.Module.Assembly);
         HostStartLogger.AddTo(services);
+        services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<HostClock>();
         services.TryAddSingleton<ApplicationReadiness>();
         EarlyWebServer.AddTo(services);
