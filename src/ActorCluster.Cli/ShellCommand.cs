@@ -21,11 +21,11 @@ sealed class ShellCommand
 
     public Command Root { get; }
 
-    /// <returns>The exit code of the last command.</returns>
+    /// <returns>The exit code of the first command that failed in a script, or of the last one that a user typed.</returns>
     async Task<int> RunAsync(ParseResult parsed, CancellationToken ct)
     {
         string[] common = [.. parsed.Tokens.Where(token => token.Type != TokenType.Command).Select(token => token.Value)];
-        var last = ActorCtl.Done;
+        var result = ActorCtl.Done;
         var input = _ctl.Input ?? ImportText.ReaderOf(await ImportText.DecodeAsync(_ctl.OpenInput(), null, ct));
         while (!ct.IsCancellationRequested)
         {
@@ -33,17 +33,18 @@ sealed class ShellCommand
             var line = (await input.ReadLineAsync(ct))?.Trim(ShellWords.Separators);
             if (line is null or "exit" or "quit") break;
             if (line is "" or ['#', ..]) continue;
-            if (line == Name) await _ctl.Errors.WriteLineAsync("already in the shell; type exit to leave it");
-            else last = await RunLineAsync(common, line, ct);
+            var code = await RunLineAsync(common, line, ct);
+            if (result == ActorCtl.Done || _ctl.CanPrompt) result = code;
         }
 
-        return last;
+        return result;
     }
 
     async Task<int> RunLineAsync(string[] common, string line, CancellationToken ct)
     {
         try
         {
+            if (line == Name) throw new FormatException("already in the shell; type exit to leave it");
             _ctl.IsInShell = true;
             return await _ctl.RunAsync([.. common, .. ShellWords.Of(line)], ct);
         }

@@ -9,7 +9,7 @@ public sealed class ShellTests
     {
         const string lines = "\n# what is there\nprofile list\nshell\nmembrs\nexit\nprofile list\n";
         var (code, output, errors) = await RunAsync(lines, "shell", "--json");
-        Assert.Equal(ActorCtl.WrongUsage, code); // of the last command
+        Assert.Equal(ActorCtl.WrongUsage, code);
         Assert.Equal("{}", output.Trim()); // once, and as JSON
         Assert.Contains("already in the shell", errors, StringComparison.Ordinal);
         Assert.Contains("members", errors, StringComparison.Ordinal); // what was meant
@@ -17,6 +17,13 @@ public sealed class ShellTests
 
     [Fact]
     public async Task It_ends_with_its_input() => Assert.Equal(ActorCtl.Done, (await RunAsync("profile list", "shell")).Code);
+
+    [Fact]
+    public async Task A_script_continues_after_a_failed_line_and_exits_with_its_code()
+    {
+        var (code, output, _) = await RunAsync("membrs\nprofile list\n", "shell", "--json");
+        Assert.Equal((ActorCtl.WrongUsage, "{}"), (code, output.Trim()));
+    }
 
     [Theory]
     [InlineData("""put k {"a":"b"}""", "put", "k", """{"a":"b"}""")]
