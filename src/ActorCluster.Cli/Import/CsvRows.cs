@@ -15,8 +15,6 @@ sealed record CsvOptions(Dictionary<string, CellType> Types, char? DecimalSepara
 /// <summary>Reads the records of a CSV file (RFC 4180) as items.</summary>
 static class CsvRows
 {
-    const int MaxCellChars = 1024 * 1024;
-
     /// <summary>The comma is last and loses a tie, because it is the most likely one to occur in the name of a column.</summary>
     static readonly string[] Delimiters = ["\t", ";", "|", ","];
 
@@ -31,13 +29,15 @@ static class CsvRows
         var declared = sample is ['s', 'e', 'p', '=', var named, '\r' or '\n', ..] ? named.ToString() : null;
         var lines = sample.Split('\r', '\n').Skip(declared is null ? 0 : 1);
         var configuration = ConfigurationOf(lines.FirstOrDefault(line => !string.IsNullOrWhiteSpace(line), ""), declared);
-        using var parser = new CsvParser(ImportText.ReaderOf(text), configuration);
+        using var reader = new RowLimitReader(ImportText.ReaderOf(text));
+        using var parser = new CsvParser(reader, configuration);
         if (declared is not null) await parser.ReadAsync();
         CsvColumns? columns = null;
         while (true)
         {
             var line = parser.RawRow + 1;
             Item? item = null;
+            reader.StartRow();
             try
             {
                 if (!await parser.ReadAsync()) yield break;
@@ -66,7 +66,6 @@ static class CsvRows
         {
             DetectDelimiterValues = Delimiters,
             IgnoreBlankLines = false,
-            MaxFieldSize = MaxCellChars,
         };
         // Only the header counts. Given all lines, CsvHelper chooses the comma if each has one, as with decimal commas.
         configuration.Delimiter = delimiter ?? ConfigurationFunctions.GetDelimiter(new(header, configuration));
@@ -79,7 +78,6 @@ static class CsvRows
     static string ReasonOf(Exception error) => error switch
     {
         BadDataException => "a quote is misplaced or not closed; enclose the whole cell in quotes, and double the quotes inside it",
-        MaxFieldSizeException => $"a cell is longer than {MaxCellChars} characters, or a quote is not closed",
         _ => error.Message,
     };
 }

@@ -121,6 +121,7 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
     [InlineData("name\tid\r\nZoë 日本\t007\r\nx\tb\r\n")]
     [InlineData("sep=|\r\nid|name\r\n007|Zoë 日本\r\nb|x\r\n")]
     [InlineData("\n,,\n\"id\",\"name\",\n\"007\",Zoë 日本,\n,,\n\nb,x,\n")]
+    [InlineData("ID,name\n007,Zoë 日本\nb,x\n")]
     [InlineData("id,name\r007,Zoë 日本\rb,x\r")]
     [InlineData("name, id\nZoë 日本, 007\nx, \"b\"\n")]
     public async Task CSV_is_read_as_spreadsheets_save_it(string csv)
@@ -151,6 +152,9 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
     [Theory]
     [InlineData("Orders of May\nid,n\na,1", "line 1", "'id'")]
     [InlineData("id,n,n\na,1,2", "line 1", "more than once")]
+    [InlineData("ID,Id,n\na,b,1", "line 1", "'id'")]
+    [InlineData("ID,N\na,1\nID,N", "line 3", "header")]
+    [InlineData("ID,N\na,x", "line 2", "not a number")]
     [InlineData("id,m\na,1", "line 1", "--type")]
     [InlineData("id,n\n\"a\n\",1\nb,1,2", "line 4", "3 cell(s)")]
     [InlineData("id,n\na", "line 2", "1 cell(s)")]
@@ -176,6 +180,19 @@ public sealed class ImportTests(HostedNode node) : IClassFixture<HostedNode>, IA
         result.Succeeded();
         Assert.All([count, line, key], part => Assert.Contains(part, result.Errors, StringComparison.Ordinal));
         Assert.Empty((await ImportAsync(Utf8($"{First}\n{Second}\n"))).Errors);
+    }
+
+    [Theory]
+    [InlineData(',')]
+    [InlineData('x')]
+    [InlineData('"')]
+    public async Task A_huge_row_is_rejected_before_all_of_it_is_read(char filler)
+    {
+        var table = new TableDefinition { Key = new() { Partition = { new KeyAttribute { Name = "id", Type = KeyType.String } } } };
+        var file = new MemoryStream(Utf8("id,n\na,1\n" + new string(filler, 8 * RowLimitReader.MaxRowChars)));
+        var rows = CsvRows.ReadAsync(file, "id,n", table, new([], null));
+        var error = await Assert.ThrowsAsync<FormatException>(async () => await rows.CountAsync());
+        Assert.StartsWith("line 3: the row is longer", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
