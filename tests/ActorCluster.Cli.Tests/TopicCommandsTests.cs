@@ -24,6 +24,12 @@ public sealed class TopicCommandsTests
         Assert.Matches("topics_parked_keys.*kind=\"picky\".* 1\n", metrics.Write());
         await UntilAsync(() => cluster.Nodes[0].Warnings.Any(warning => warning.Contains("topic 'amounts'", StringComparison.Ordinal)));
 
+        await grains.PublishAsync("news:today", new CounterAdd());
+        await grains.PublishAsync("news:today", new CounterAdd());
+        Assert.Contains("0 subscriber(s) and retains the events at positions 1 to 2", await RunAsync(ActorCtl.Done, "show", "news:today"));
+        Assert.Equal(2, JsonElement.Parse(await RunAsync(ActorCtl.Done, "show", "news:today", "--json")).GetProperty("lastPosition").GetInt32());
+        Assert.Contains("no topic or keyed topic named 'olds'", await RunAsync(ActorCtl.Failed, "show", "olds"));
+
         Assert.Contains("earlier effects may repeat", await RunAsync(ActorCtl.Done, "retry", "amounts", "picky", "ann"));
         await PickyGrain.UntilParkedAsync(grains);
         Assert.Contains("parked at position 1", await RunAsync(ActorCtl.Failed, "skip", "amounts", "picky", "ann", "2"));

@@ -12,7 +12,7 @@ namespace ActorCluster.Cli.Grains;
 sealed class TopicCommands
 {
     readonly ActorCtl _ctl;
-    readonly Argument<string> _topic = new("topic") { Description = "name of the keyed topic" };
+    readonly Argument<string> _topic = new("topic") { Description = "name of the topic, which must be keyed except for show" };
     readonly Argument<string> _kind = new("kind") { Description = "the subscribed grain kind" };
     readonly Argument<string> _key = new("key") { Description = "the parked key" };
     readonly Argument<ulong> _position = new("position") { Description = "position of the parked event" };
@@ -89,8 +89,26 @@ sealed class TopicCommands
 
     async Task<int> ShowAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        var status = await new TopicOperations(client).GetStatusAsync(parsed.GetRequiredValue(_topic), ct);
+        var (topic, topics) = (parsed.GetRequiredValue(_topic), new TopicOperations(client));
+        if (!(await topics.ListAsync(ct)).Contains(topic)) return await ShowPlainAsync(client, topic, _ctl.IsJson(parsed), ct);
+        var status = await topics.GetStatusAsync(topic, ct);
         return Print(_ctl.IsJson(parsed) ? [ProtobufJson.ToText(status)] : TextOf(status));
+    }
+
+    async Task<int> ShowPlainAsync(ActorClusterClient client, string topic, bool isJson, CancellationToken ct)
+    {
+        var subscribers = (await GrainTopics.CallAsync<TopicGet, TopicSubscribers>(client, topic, new TopicGet(), ct)).Count;
+        var events = await GrainTopics.CallAsync<TopicRead, TopicEvents>(client, topic, new TopicRead(), ct);
+        var (firstPosition, lastPosition) = (events.FirstPosition, events.NextPosition - 1);
+        if (lastPosition == 0 && subscribers == 0)
+        {
+            await _ctl.Errors.WriteLineAsync(Printable.Of($"no topic or keyed topic named '{topic}' has an event or a subscriber"));
+            return ActorCtl.Failed;
+        }
+
+        if (isJson) return Print(DeadLetterText.JsonOf(new { topic, firstPosition, lastPosition, subscribers }));
+        var retained = lastPosition == 0 ? "no events" : Invariant($"the events at positions {firstPosition} to {lastPosition}");
+        return Print([Invariant($"{topic}: a topic without keys that has {subscribers} subscriber(s) and retains {retained}")]);
     }
 
     Command Change(string name, string description, string done, Operation operation, params Symbol[] parts)
