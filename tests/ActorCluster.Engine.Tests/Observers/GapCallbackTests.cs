@@ -1,5 +1,4 @@
 using ActorCluster.Calls.Observers;
-using ActorCluster.Observers;
 using ActorCluster.Testing.Observers;
 using Microsoft.Extensions.Logging.Abstractions;
 

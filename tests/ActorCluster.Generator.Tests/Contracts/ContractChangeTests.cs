@@ -89,7 +89,6 @@ public class ContractChangeTests
     [InlineData("int Units", "[property: JsonPropertyName(\"Units\")] int Count")]
     [InlineData("int Units", "[property: WireName(\"Units\")] int Count")]
     [InlineData("int Units", "[WireName(\"Units\")] int Count")]
-    [InlineData("int _points", "[WireName(\"_points\")] int _score")]
     [InlineData("Red, Blue", "Red, [JsonStringEnumMemberName(\"Blue\")] Navy")]
     [InlineData("List<Line>", "Line[]")]
     [InlineData("Twice", "Double")]

@@ -28,6 +28,13 @@ public sealed class StoredNameTests
         $"[WireName(\"{name}\")]", ContractBuild.Error(Grain + state.Replace("old", "fresh"), ContractBuild.Record(Grain + state)));
 
     [Fact]
+    public void A_pinned_name_permits_the_rename_of_a_field()
+    {
+        var first = ContractBuild.Record(Grain + "class S { int _old; }");
+        Assert.Contains("member _old: int", ContractBuild.Record(Grain + "class S { [WireName(\"_old\")] int _fresh; }", first));
+    }
+
+    [Fact]
     public void An_alias_permits_a_rename_and_must_then_stay()
     {
         var first = ContractBuild.Record(Grain + "class S { int _old; }");
