@@ -78,6 +78,10 @@ static class PredicateTranslator
         // The compiler compares characters as integers, but an index holds them as text.
         var isCharacter = property is UnaryExpression { Operand.Type: var type } && (type == typeof(char) || type == typeof(char?));
         condition.Value = TextOf(isCharacter ? Convert.ToChar(operand, CultureInfo.InvariantCulture) : operand, path);
+        if (operand is not DateTime time) return condition;
+        var clock = DateTime.SpecifyKind(time, DateTimeKind.Utc);
+        var instant = (time.Kind == DateTimeKind.Local ? time : DateTime.SpecifyKind(time, DateTimeKind.Local)).ToUniversalTime();
+        if (clock != instant) (condition.Clock, condition.Instant) = (TextOf(clock, path), TextOf(instant, path));
         return condition;
     }
 

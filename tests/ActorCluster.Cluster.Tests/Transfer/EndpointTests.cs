@@ -96,9 +96,9 @@ public sealed class EndpointTests(TransferNode node) : IClassFixture<TransferNod
     [Fact]
     public async Task Unknown_properties_are_kept_with_a_warning_and_control_characters_stay_text()
     {
-        var imported = await node.RunAsync(["import", _kind], "{\"identity\":\"\\u001b[2J\",\"state\":{\"total\":\"\u009b\u202e\"}}".Utf8());
-        Assert.StartsWith("Warning: line 1, grain '\\u001b[2J': ShelfState has no property 'total'", imported.Errors);
-        Assert.Contains("""\u001B[2J","stateVersion":0,"state":{"total":"\u009b\u202e"}""", await node.Client.ExportAsync(_kind));
+        var imported = await node.RunAsync(["import", _kind], "{\"identity\":\"\\u001b[2J\",\"state\":{\"sum\":\"\u009b\u202e\"}}".Utf8());
+        Assert.StartsWith("Warning: line 1, grain '\\u001b[2J': ShelfState has no property 'sum'", imported.Errors);
+        Assert.Contains("""\u001B[2J","stateVersion":0,"state":{"sum":"\u009b\u202e"}""", await node.Client.ExportAsync(_kind));
     }
 
     [Fact]

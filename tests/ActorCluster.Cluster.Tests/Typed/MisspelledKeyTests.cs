@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Cluster.Tests.Typed;
 
@@ -19,7 +20,7 @@ public sealed class MisspelledKeyTests
     static readonly Guid Key = new("0f8fad5b-d9cb-469f-a165-70867728950e");
 
     [Fact]
-    public async Task A_node_reports_another_spelling_of_a_key_and_still_serves_it()
+    public async Task A_node_reports_another_spelling_of_a_key_and_rejects_calls_to_it()
     {
         await using var app = await TestApplication.Of(services => services.AddGrain<GuidDial>().AddGrain<NumberDial>()).StartAsync();
         await app.Grains.GetGrain<IGuidDial>(Key).Turn();
@@ -27,8 +28,9 @@ public sealed class MisspelledKeyTests
         Assert.DoesNotContain(app.Warnings, warning => warning.Contains("for the same key", StringComparison.Ordinal));
 
         await app.Grains.PublishAsync(Topic, Key.ToString("D"), new Turned());
-        await app.Grains.GetGrain<INumberDial>("007+a").Turn();
+        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => app.Grains.GetGrain<INumberDial>("007+a").Turn());
 
+        Assert.Contains("use the identity '7+a'", rejected.Message, StringComparison.Ordinal);
         Assert.Contains($"the identity {Key:N}.", await app.LoggedAsync($"guiddial/{Key} is not"), StringComparison.Ordinal);
         Assert.Contains("the identity 7+a.", await app.LoggedAsync("numberdial/007+a is not"), StringComparison.Ordinal);
     }

@@ -55,6 +55,12 @@ abstract class ScalarCodec(Type type) : Codec(type)
         return -1;
     }
 
+    /// <summary>Reads a time that has no offset as UTC, or returns null. System.Text.Json would read it in the zone of the process.</summary>
+    public static DateTimeOffset? WithoutOffset(JsonElement json) =>
+        json.ValueKind == JsonValueKind.String && json.TryGetDateTime(out var time) && time.Kind == DateTimeKind.Unspecified
+            ? new DateTimeOffset(time, TimeSpan.Zero)
+            : null;
+
     protected static JsonSerializerOptions OptionsFor(JsonNumberHandling numbers) => NumberOptions.GetOrAdd(
         numbers | JsonNumberHandling.AllowNamedFloatingPointLiterals,
         static handling => new(JsonSerializerOptions.Default) { NumberHandling = handling });
@@ -146,6 +152,8 @@ sealed class ScalarCodec<T> : ScalarCodec
             if (typeof(T) == typeof(int) && kind == JsonValueKind.Number && json.TryGetInt32(out var small)) return small;
             if (typeof(T) == typeof(long) && kind == JsonValueKind.Number && json.TryGetInt64(out var large)) return large;
             if (typeof(T) == typeof(decimal) && kind == JsonValueKind.Number && json.TryGetDecimal(out var exact)) return exact;
+            // A time without an offset is UTC. A stored state keeps its meaning in the node's zone, because its indexes were built with it.
+            if (typeof(T) == typeof(DateTimeOffset) && _catalog.Purpose == Purpose.Message && WithoutOffset(json) is { } time) return time;
             if (_quoted is not null && kind == JsonValueKind.String) return json.Deserialize(_quoted);
             if (IsNode && reader.Note(Metadata.ComparerNote) == IgnoreCase) return json.Deserialize<T>(JsonSerializerOptions.Web);
         }
@@ -215,7 +223,9 @@ sealed class ScalarCodec<T> : ScalarCodec
                 + "Make the converter write and read that member, or exclude the member with [JsonIgnore]. " + TypeRules.ForeignTypeRemedy);
         }
 
+        // A local time that the clocks have skipped is read as the time of day that they showed at that instant.
         return !_isBuiltIn || original.Equals(copy)
+            || (original is DateTime { Kind: DateTimeKind.Local } time && copy is DateTime read && time.ToUniversalTime() == read.ToUniversalTime())
             || original is JsonElement or JsonNode or JsonDocument or byte[] or Memory<byte> or ReadOnlyMemory<byte>
             || comparer.ValueDiffers();
     }

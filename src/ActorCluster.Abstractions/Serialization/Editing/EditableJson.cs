@@ -27,8 +27,13 @@ sealed class EditableJson(CodecCatalog catalog, Type type)
             // System.Text.Json reads a bare number as days.
             { Codec: ScalarCodec<TimeSpan> { IsBuiltIn: true } } when !value.Json.GetString()!.Contains(':', StringComparison.Ordinal) =>
                 throw new FormatException("is not a valid duration; expected a text such as 00:00:30 or 7.00:00:00"),
+            { Codec: ScalarCodec<DateTimeOffset> { IsBuiltIn: true } } when ScalarCodec.WithoutOffset(value.Json) is { } time => $"\"{time:O}\"",
             _ => null,
         });
+
+    /// <summary>Rejects an unknown property that differs from a missing member only in case or underscores.</summary>
+    /// <exception cref="JsonException">The JSON is malformed, or has such a property.</exception>
+    public void CheckSpelling(ReadOnlyMemory<byte> input) => ValueWalk.Run(catalog, type, input, static _ => null, checksSpelling: true);
 
     /// <summary>Returns the members that hold null against their declaration.</summary>
     public HashSet<StoredMember> MembersWithNull(ReadOnlyMemory<byte> stored)

@@ -29,6 +29,8 @@ sealed class ValueWalk
     ValueWalk(CodecCatalog catalog, ReadOnlyMemory<byte> source, Func<DeclaredValue, string?> replace, Func<StoredMember, bool>? allowsMissing) =>
         (_catalog, _source, _replace, _allowsMissing) = (catalog, source, replace, allowsMissing);
 
+    bool ChecksSpelling { get; init; }
+
     /// <param name="catalog">The codecs.</param>
     /// <param name="type">The type of the document.</param>
     /// <param name="json">The document.</param>
@@ -37,13 +39,14 @@ sealed class ValueWalk
     /// sentence that begins with the value's path.
     /// </param>
     /// <param name="allowsMissing">Returns whether one of the <see cref="RequiredValues"/> may be missing. Null: all of them may.</param>
+    /// <param name="checksSpelling">Whether an unknown property is rejected if it is another spelling of a member that the object lacks.</param>
     /// <exception cref="JsonException">The JSON is malformed, or a value was rejected.</exception>
     public static ReadOnlyMemory<byte> Run(
         CodecCatalog catalog, Type type, ReadOnlyMemory<byte> json, Func<DeclaredValue, string?> replace,
-        Func<StoredMember, bool>? allowsMissing = null)
+        Func<StoredMember, bool>? allowsMissing = null, bool checksSpelling = false)
     {
         using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
-        var walk = new ValueWalk(catalog, json, replace, allowsMissing);
+        var walk = new ValueWalk(catalog, json, replace, allowsMissing) { ChecksSpelling = checksSpelling };
         try
         {
             walk.Visit(new(document.RootElement, catalog.For(type).Underlying, null, false), null);
@@ -68,6 +71,18 @@ sealed class ValueWalk
         member.Codec is not ScalarCodec
         && owner.TryGetProperty(member.Name + Metadata.NotesSuffix, out var notes)
         && notes.GetRawText().Contains($"\"{Metadata.AncestorNote}\"", StringComparison.Ordinal);
+
+    static void CheckSpelling(ObjectContract contract, JsonElement owner, string name)
+    {
+        foreach (var member in contract.Members)
+        {
+            var isMeant = member.Set is not null && Letters(member.Name).Equals(Letters(name), StringComparison.OrdinalIgnoreCase);
+            if (isMeant && !owner.TryGetProperty(member.Name, out _))
+                throw new FormatException($"has no property '{GraphPath.Printable(name)}'; write it as '{member.Name}'");
+        }
+
+        static string Letters(string text) => text.Replace("_", "", StringComparison.Ordinal);
+    }
 
     void Visit(DeclaredValue value, NullabilityInfo? declared)
     {
@@ -97,6 +112,7 @@ sealed class ValueWalk
     void VisitMember(ObjectContract contract, JsonElement owner, JsonProperty property)
     {
         var index = contract.IndexOf(property.Name);
+        if (index < 0 && ChecksSpelling) CheckSpelling(contract, owner, property.Name);
         if (index < 0) return;
         var member = contract.Members[index];
         // The reader skips a computed property, so the types inside it need not exist.

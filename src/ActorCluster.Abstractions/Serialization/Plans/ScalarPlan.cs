@@ -59,6 +59,9 @@ sealed class ScalarPlan<T> : Plan<T>
     protected override bool TryReadValue(ref Utf8JsonReader json, ref T? value)
     {
         if (_isNumber != (json.TokenType == JsonTokenType.Number)) return false;
+        // The codec decides what a time without an offset means.
+        if (typeof(T) == typeof(DateTimeOffset) && json.ValueSpan is not ([.., (byte)'Z'] or [.., (byte)'+' or (byte)'-', _, _, (byte)':', _, _]))
+            return false;
         value = _converter.Read(ref json, typeof(T), _options)!;
         return IsPlain(value);
     }

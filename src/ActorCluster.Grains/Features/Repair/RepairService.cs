@@ -128,7 +128,7 @@ sealed class RepairService
         {
             var (state, invalid) = request.HasMigrate
                 ? await _conversions.MigrateAsync(request.Kind, stored, stateVersion, deadline)
-                : await _conversions.ConvertAsync(request.Kind, stored, request.Replace, deadline);
+                : await _conversions.ConvertAsync(request.Kind, stored, request.Replace, deadline, identity: request.Identity);
             if (state is null) return new CommandReply { Failure = invalid };
             (command.HasState, command.State, command.StateVersion) = (true, state.Result, state.StateVersion);
             command.IndexValues = state.IndexValues;

@@ -26,7 +26,7 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
 
     /// <summary>Converts a stored state to JSON or, if there is a replacement, converts that to the bytes to store.</summary>
     public async ValueTask<(ConvertedState? State, Failure? Failure)> ConvertAsync(
-        string kind, StoredGrain stored, ReplaceState? replacement, CancellationToken ct, InspectGrain? inspect = null)
+        string kind, StoredGrain stored, ReplaceState? replacement, CancellationToken ct, InspectGrain? inspect = null, string identity = "")
     {
         var (reply, failure) = await AskAsync(stored.StateVersion);
         // After a rollback, no node knows the stored version. An older node explains that, and can still replace the state.
@@ -37,6 +37,7 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
         {
             var request = RequestOf(kind, stored);
             (request.Replace, request.EnumNames, request.ForReader) = (replacement, inspect?.EnumNames == true, inspect?.ForReader == true);
+            if (stored.Version == 0) request.NewIdentity = identity;
             var timeout = node.Options.RequestTimeout;
 
             // A reader can do without the code, for example while the application has scaled to zero, so it does not wait until its deadline.
@@ -79,6 +80,8 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
     {
         if (kinds.StateCodecOf(request.Kind) is not { } codec || kinds.OptionsOf(request.Kind).IsWorker)
             return new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.UnknownKind, $"kind '{request.Kind}' has no replicated state") };
+        if (request.NewIdentity.Length > 0 && GrainKeys.IntendedIdentity(kinds.PrototypeOf(request.Kind), request.NewIdentity) is { } intended)
+            return new LinkMessage { Failure = Turns.RequestReader.Misspelled(request.Kind, request.NewIdentity, intended) };
         var stored = new StoredGrain(request.State, Epoch.None, request.Version) { StateVersion = request.StateVersion };
         try
         {

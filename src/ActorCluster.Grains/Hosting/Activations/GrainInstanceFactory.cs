@@ -100,7 +100,7 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
             grain.LiveBudget = execution.LiveStates;
             grain.InterruptedUntilMs = (ulong)node.Time.GetUtcNow().ToUnixTimeMilliseconds();
             topics.Connect(grain, activation);
-            // The identity is not rejected, because an application may use this spelling everywhere, and may have stored grains under it.
+            // The activation is not rejected, because a stored grain, message or reminder may have this spelling. RequestReader rejects other calls.
             if (GrainKeys.IntendedIdentity(grain, identity) is { } intended) node.FaultLog.MisspelledKey(kind, identity, intended);
             activation.HasDeactivationWork = grain.Lease is not null || grain.Methods.Deactivate is not null;
             var read = options.Read(stored, grain);

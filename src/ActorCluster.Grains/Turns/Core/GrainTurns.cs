@@ -44,12 +44,16 @@ sealed class GrainTurns
         }
 
         Version = stored.Version;
+        IntendedIdentity = GrainKeys.IntendedIdentity(grain, identity);
         _stateVersion = stored.StateVersion;
         _indexes = KindIndexes.Of(grain.GetType(), kind, _stateVersion);
     }
 
     /// <summary>Gets the version of the last change, or 0 before the first change.</summary>
     public ulong Version { get; private set; }
+
+    /// <summary>The identity of the grain's key, if its own identity is another spelling of that key, and otherwise null.</summary>
+    internal string? IntendedIdentity { get; }
 
     /// <summary>Whether the current state is the output of <see cref="GrainKindOptions.Migrate"/> and differs from the stored state.</summary>
     internal bool IsMigrated { get; set; }

@@ -23,6 +23,7 @@ static class RequestReader
         if (CheckTypeArguments(grain, call, handler) is { } conflict) return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, conflict));
 
         var origin = isTimer ? CallOrigin.Timer : call is null ? CallOrigin.ActorMessage : CallOrigins.Of(call);
+        if (CheckSpelling(turns, call, origin) is { } misspelled) return (null, misspelled);
         var (mode, rejection) = ModeOf(grain, handler, origin);
         if (rejection is not null) return (null, rejection);
         if (call is null) return (new GrainRequest(received, name, null, 0) { Handler = handler, Origin = origin, Mode = mode }, null);
@@ -112,6 +113,10 @@ static class RequestReader
         ErrorCode.Refused,
         $"{method} is not read-only, and the caller has only read access; use a writer's token, or add [ReadOnly] if the method changes nothing");
 
+    public static Failure Misspelled(string kind, string identity, string intended) => Failures.NotExecuted(
+        ErrorCode.InvalidArgument,
+        $"'{Printable.Of(identity)}' is another spelling of a key of kind '{kind}'; use the identity '{Printable.Of(intended)}'");
+
     public static Failure Unhandled(ReplicatedGrain grain, string messageType) => messageType.Length == 0
         ? Failures.NotExecuted(ErrorCode.InvalidArgument, $"kind '{grain.Kind}' does not handle a message without a type")
         : DeploymentFailures.Of(ErrorCode.InvalidArgument, $"kind '{grain.Kind}' does not handle {messageType}");
@@ -133,6 +138,13 @@ static class RequestReader
         if (call is null) return turns.Grain.Find(name);
         return TopicSubscriptions.HandlerOf(turns, call) ?? turns.Grain.Find(call);
     }
+
+    /// <summary>A stored grain stays reachable. Stored messages and reminders keep their targets, also if they start a transaction.</summary>
+    static Failure? CheckSpelling(GrainTurns turns, GrainCall? call, CallOrigin origin) =>
+        turns is { IntendedIdentity: { } intended, Version: 0 } && call is { UsesNumber: false, Tick: null }
+        && origin is not (CallOrigin.Timer or CallOrigin.OwnTransaction)
+            ? Misspelled(turns.Grain.Kind, turns.Grain.Identity, intended)
+            : null;
 
     static string? CheckTypeArguments(ReplicatedGrain grain, GrainCall? call, GrainHandler handler) =>
         call is { TypeArguments.Length: > 0 } && handler.Shape?.Contract is { IsGenericType: true } served

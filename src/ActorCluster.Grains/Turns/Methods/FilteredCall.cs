@@ -9,6 +9,9 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
 
     /// <summary>The exception of a run whose requests have taken effect, which no rollback undoes, or null.</summary>
     Exception? _afterEffects;
+
+    /// <summary>The last exception that a filter has received from <c>next</c>, or null.</summary>
+    Exception? _thrown;
     object? _reply;
     bool _hasReturned;
 
@@ -26,6 +29,14 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
     async ValueTask<object?> RunAsync()
     {
         await NextAsync(0);
+        if (!_hasReturned && _thrown is { } swallowed)
+        {
+            throw new InvalidOperationException(
+                $"a filter of kind '{_call.Kind}' caught an exception of {request.MessageType} and returned, so the call has no result; rethrow it, "
+                    + $"throw another one, or call next again. The exception was {swallowed.GetType().Name}: {swallowed.Message}",
+                swallowed);
+        }
+
         return _hasReturned ? _reply : throw new InvalidOperationException(
             $"a filter of kind '{_call.Kind}' returned without running the handler of {request.MessageType}; call next, " +
             $"or throw {nameof(GrainRefusedException)} to reject the call");
@@ -40,7 +51,15 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
             await Task.Yield();
         }
 
-        await (at < filters.Count ? filters[at].InvokeAsync(_call, () => NextAsync(at + 1)) : RunHandlerAsync());
+        try
+        {
+            await (at < filters.Count ? filters[at].InvokeAsync(_call, () => NextAsync(at + 1)) : RunHandlerAsync());
+        }
+        catch (Exception e)
+        {
+            _thrown = e;
+            throw;
+        }
     }
 
     /// <summary>Undoes the previous run of the handler, and returns the function that undoes the next one.</summary>

@@ -121,15 +121,7 @@ static class RequestValidation
     }
 
     /// <summary>Checks that a key has 1 to <see cref="Limits.MaxKeyBytes"/> bytes of UTF-8.</summary>
-    public static Failure? CheckKey(string key)
-    {
-        if (key.Length == 0) return Invalid("key is empty");
-        if (key.Length * 3 <= Limits.MaxKeyBytes) return null;
-        var bytes = Encoding.UTF8.GetByteCount(key);
-        return bytes > Limits.MaxKeyBytes
-            ? Failures.NotExecuted(ErrorCode.KeyTooLong, $"key has {bytes} bytes of UTF-8; at most {Limits.MaxKeyBytes} are allowed")
-            : null;
-    }
+    public static Failure? CheckKey(string key) => Calls.CallLimits.CheckKey("key", key);
 
     /// <summary>Checks that a value, or a grain's state, message or reply, has at most <see cref="Limits.MaxValueBytes"/> bytes.</summary>
     public static Failure? CheckValue(string field, int bytes) => bytes > Limits.MaxValueBytes

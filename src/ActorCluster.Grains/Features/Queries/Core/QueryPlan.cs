@@ -43,15 +43,25 @@ sealed record QueryPlan(GrainIndexDefinition? Index, ValueRange Range, IReadOnly
     {
         var (residual, order) = (query.Conditions.ToList(), query.OrderBy.ToList());
         var (range, fixedColumns) = (ValueRange.StartingWith([]), 0);
-        byte[] prefix = [];
+        byte[]? prefix = [];
         foreach (var column in index.Columns)
         {
             var conditions = residual.FindAll(condition => StatePath.AreSame(condition.Path, column.Path) && !ValueRange.IsExclusion(condition));
-            foreach (var (from, to) in conditions.Select(condition => ValueRange.Of(condition, column)))
-                range = range.Intersect(new([.. prefix, .. from], [.. prefix, .. to]));
-            residual.RemoveAll(conditions.Contains);
+            if (prefix is not null)
+            {
+                foreach (var (local, other) in conditions.Select(condition => ValueRange.ByKind(condition, column)))
+                {
+                    var (from, to) = local.Cover(other);
+                    range = range.Intersect(new([.. prefix, .. from], [.. prefix, .. to]));
+                }
+
+                // An index does not record the kind of a DateTime, so the state decides.
+                residual.RemoveAll(condition => !condition.HasClock && conditions.Contains(condition));
+            }
+
             if (conditions.Find(condition => condition.Comparison == Comparison.Equal) is not { } equality) break;
-            prefix = [.. prefix, .. ValueRange.Of(equality, column).From];
+            // A value with two encodings cannot be a prefix, so later columns give the order but do not narrow the range.
+            prefix = prefix is null || equality.HasClock ? null : [.. prefix, .. ValueRange.Of(equality, column).From];
             order.RemoveAll(path => StatePath.AreSame(path, column.Path));
             fixedColumns++;
         }

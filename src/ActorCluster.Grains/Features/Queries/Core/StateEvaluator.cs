@@ -112,7 +112,12 @@ sealed class StateEvaluator
             return state => path.Read(state) is null == (condition.Comparison == Comparison.Equal);
         var column = path.Column ?? throw new FormatException(
             $"{Printable.Of(condition.Path)} is an object or a collection; compare it with null, or compare one of its properties");
-        var range = ValueRange.Of(condition, column);
-        return state => range.Contains(IndexEncoding.Encode(column.Type, path.Read(state))) != ValueRange.IsExclusion(condition);
+        var (local, other) = ValueRange.ByKind(condition, column);
+        return state =>
+        {
+            var value = path.Read(state);
+            var range = value is DateTime { Kind: DateTimeKind.Local } ? local : other;
+            return range.Contains(IndexEncoding.Encode(column.Type, value)) != ValueRange.IsExclusion(condition);
+        };
     }
 }

@@ -46,6 +46,19 @@ readonly record struct ValueRange(byte[] From, byte[] To)
         };
     }
 
+    /// <summary>Returns the ranges of a condition for a local <see cref="DateTime"/>, which is encoded as an instant, and for other values.</summary>
+    /// <exception cref="FormatException">The condition does not fit the column's type.</exception>
+    public static (ValueRange Local, ValueRange Other) ByKind(StateCondition condition, GrainIndexColumn column)
+    {
+        if (condition.HasClock)
+            return (Of(new(condition) { Value = condition.Instant }, column), Of(new(condition) { Value = condition.Clock }, column));
+        var range = Of(condition, column);
+        return (range, range);
+    }
+
+    /// <summary>Returns the smallest range that contains this one and another.</summary>
+    public ValueRange Cover(ValueRange other) => new(Precedes(From, other.From) ? From : other.From, Precedes(other.To, To) ? To : other.To);
+
     public bool Contains(byte[] value) => !Precedes(value, From) && Precedes(value, To);
 
     public ValueRange Intersect(ValueRange other) => new(Precedes(From, other.From) ? other.From : From, Precedes(other.To, To) ? other.To : To);

@@ -45,6 +45,9 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         if (_options.IsWorker) throw new InvalidDataException($"the grains of kind '{kind}' are stateless workers");
         if (_options.IsSingleton && given.Identity != GrainKinds.SingletonIdentity)
             throw new InvalidDataException($"kind '{kind}' is a singleton, whose identity is '{GrainKinds.SingletonIdentity}'");
+        // A rewind restores what was stored, under any spelling.
+        if (given.Rewind is null && GrainKeys.IntendedIdentity(_prototype, given.Identity) is { } intended)
+            throw new InvalidDataException($"the identity is another spelling of a key of kind '{kind}'; write it as '{intended}'");
         var stored = new TransferGrain { Identity = given.Identity, Step = given.Step, Staging = given.Staging, StagedItems = given.StagedItems };
         if (given.Rewind is { Deletes: true }) return stored;
         if (given.Collections.Count > 0) stored.Collections.Add(ImportRules.Collections(given.Collections));
@@ -71,6 +74,7 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         // Only the kind's migration knows what the members of an older state mean.
         if (stateVersion != _codec.StateVersion || given.StateJson.IsEmpty) return given.StateJson;
         var editable = new EditableJson(Serializer.Catalog, _prototype.Model.JsonType!);
+        if (given.Rewind is null) editable.CheckSpelling(given.StateJson.Memory);
         var stored = editable.ToStored(given.StateJson.Memory, _ => given.AllowsNull, "give it a value, or use allow-null");
         return UnsafeByteOperations.UnsafeWrap(stored);
     }
