@@ -29,7 +29,7 @@ public sealed class RolloutTests
         await DeployAsync(hosts, 0, WithoutLamps);
         await ToggleAllAsync();
 
-        // Each identity has one actor, whoever calls.
+        // Each identity has one actor for all callers.
         Task ToggleAllAsync() => Task.WhenAll(Identities.Select(async identity =>
         {
             List<Toggled> replies = [];

@@ -100,7 +100,7 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
         var activation = placed.Activation;
         Failure? refused = null;
 
-        // Its node lists it like an adopted one, so a leader can tell when it waits for an adoption.
+        // Its node lists it like an adopted one, so a leader can detect when it waits for an adoption.
         (placed.IsAdopted, placed.ActorId) = (true, activation.Address.Id);
         foreach (var chosen in BuildCatalog.Rank(candidates, activation.Identity))
         {
