@@ -7,6 +7,7 @@ using ActorCluster.Grains.Turns;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains.Features.Queries;
 
@@ -55,6 +56,7 @@ sealed class StatePath
 
         var members = types.SelectMany(MembersOf).ToList();
         var found = members.Find(member => member.Name == name)
+            ?? members.Find(member => PinnedNames.Of(member) == name)
             ?? members.Find(member => AreSame(member.Name, name) || member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name == name);
         return found switch
         {
