@@ -24,6 +24,8 @@ public sealed class GrainRepairClient
 
     TimeSpan AttemptTimeout => _caller.AttemptTimeout > MinAttemptTimeout ? _caller.AttemptTimeout : MinAttemptTimeout;
 
+    PartitionSweep Partitions => new(_caller, AttemptTimeout, _exceptionOf);
+
     /// <summary>
     /// Returns a grain's state, version, collections and reminders. An operator also gets its pending sends, dead letters and last exception. The
     /// version is 0 if nothing is stored.
@@ -85,7 +87,15 @@ public sealed class GrainRepairClient
     public Task<RepairResult> DeactivateAsync(string kind, string identity, CancellationToken ct = default) =>
         ChangeAsync(new() { Kind = kind, Identity = identity, Deactivate = true }, null, ct);
 
-    /// <summary>Stores the migrated state of a grain, unless the stored one has the application's version.</summary>
+    /// <summary>Has all partitions store a kind in an earlier state version from now on or, with null, in that of the application.</summary>
+    internal async Task KeepVersionAsync(string kind, uint? version, CancellationToken ct)
+    {
+        var request = new RepairRequest { Kind = kind, KeepVersion = version is { } kept ? new() { Version = kept } : new() };
+        while ((await Partitions.SendAsync(request, ct).ConfigureAwait(false)).Exists(each => each.Reply.IsUnfinished))
+            await Task.Delay(PartitionSweep.Pause, _caller.Time, ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Stores the state of a grain in the version in which its kind is kept, or else in that of the application.</summary>
     internal Task<RepairResult> MigrateAsync(string kind, string identity, CancellationToken ct) =>
         ChangeAsync(new() { Kind = kind, Identity = identity, Migrate = true }, null, ct);
 

@@ -22,7 +22,7 @@ static class RepairRules
 
     /// <summary>Returns the fault of a request, or null.</summary>
     public static Failure? Check(RepairRequest request) =>
-        CallLimits.CheckKey("kind", request.Kind) ?? CallLimits.CheckKey("identity", request.Identity) ?? request.OpCase switch
+        CheckTarget(request) ?? request.OpCase switch
         {
             Op.None => Invalid(
                 "op is missing; expected inspect, read_collection, replace, delete, cancel_reminder, fire_reminder, deactivate or migrate"),
@@ -33,6 +33,13 @@ static class RepairRules
             Op.FireReminder => CallLimits.CheckKey("name", request.FireReminder),
             _ => null,
         };
+
+    static Failure? CheckTarget(RepairRequest request) => CallLimits.CheckKey("kind", request.Kind) ?? request switch
+    {
+        { KeepVersion: not null } => request.Scope is null ? Invalid("scope is missing") : null,
+        { Scope: not null } => Invalid("scope does not apply to this operation"),
+        _ => CallLimits.CheckKey("identity", request.Identity),
+    };
 
     static Failure? Check(ReadCollection read) =>
         read.Limit is < 1 or > MaxPageItems ? Invalid($"limit is {read.Limit}; expected 1 to {MaxPageItems}")

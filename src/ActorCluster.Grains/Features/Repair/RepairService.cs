@@ -6,6 +6,7 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Links;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
@@ -65,26 +66,58 @@ sealed class RepairService
     async ValueTask<RepairReply> ExecuteAsync(LinkPeer from, RepairRequest request)
     {
         if (Check(request) is { } invalid) return Fail(invalid);
-        var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
+        var scope = request.Scope;
+        var admission = _dispatcher.Admit(scope is null ? RequestTarget.OfKey(request.Identity) : RequestTarget.OfId(scope.Partition));
         if (admission.IsRejected) return Fail(admission.Failure);
+        // The map may be behind a split, so each read and each command checks the partition's own log as well.
+        var owned = admission.Map.RangeOf(admission.Partition);
+        if (scope is not null && !(owned.Contains(scope.FirstHash) && owned.Contains(scope.LastHash)))
+            return Fail(Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {scope.Partition} does not own all hashes of the request"));
         var deadline = _dispatcher.Deadline(_node.Options.RequestTimeout);
         if (RepairRules.IsRead(request)) return await _inspector.ReadAsync(admission.Replica, request, deadline);
+        if (request.KeepVersion is not null) return await KeepVersionAsync(from, admission.Replica, request, deadline);
 
         var reply = await ChangeAsync(admission.Replica, request, deadline);
         if (reply.Failure is { Outcome: OutcomeKind.NotExecuted } failure && Failures.IsTransient(failure.Code)) return reply;
         if (request.HasMigrate && reply.Result is { WasMigrated: false }) return reply;
-        _audit(new AuditEntry
-        {
-            By = from.IsNode ? request.By : from.Name,
-            From = !from.IsNode ? from.Caller?.ToString() ?? "" : request.From.Length > 0 ? request.From : from.Address,
-            What = Printable.Of(Describe(request, reply.Result)),
-            // The message of a failure may quote the state.
-            Outcome = reply.Failure is { } failed ? $"{failed.Code} ({failed.Outcome})" : "",
-            // A retry is audited too, because the first leader may have crashed after the commit. The version distinguishes changes.
-            Once = !request.HasDeactivate,
-        });
+        Audit(from, request, Describe(request, reply.Result), reply.Failure);
         if (request.HasDelete) reply.Result?.Version = 0;
         return reply;
+    }
+
+    void Audit(LinkPeer from, RepairRequest request, string what, Failure? failure) => _audit(new AuditEntry
+    {
+        By = from.IsNode ? request.By : from.Name,
+        From = !from.IsNode ? from.Caller?.ToString() ?? "" : request.From.Length > 0 ? request.From : from.Address,
+        What = Printable.Of(what),
+        // The message of a failure may quote the state.
+        Outcome = failure is null ? "" : $"{failure.Code} ({failure.Outcome})",
+        // A retry is audited too, because the first leader may have crashed after the commit. The version distinguishes changes.
+        Once = !request.HasDeactivate,
+    });
+
+    /// <summary>A version that the application cannot write would fail all its turns, so that is checked first.</summary>
+    async ValueTask<RepairReply> KeepVersionAsync(LinkPeer from, PartitionReplica replica, RepairRequest request, CancellationToken deadline)
+    {
+        var (kind, keep, lastHash) = (request.Kind, request.KeepVersion, request.Scope.LastHash);
+        var (kept, failure) = await replica.ReadAsync(lastHash, machine => machine.Part<GrainStatePart>().KeptVersionOf(kind), deadline);
+        if (failure is not null || (kept is null && !keep.HasVersion)) return new RepairReply { Failure = failure };
+        (var current, failure) = _conversions.StateVersionOf(kind);
+        failure ??= _node.State.TooNew(Capabilities.KeptStateVersions, "an earlier state version");
+        if (failure is null && keep.HasVersion)
+        {
+            failure = keep.Version >= current
+                ? Failures.NotExecuted(ErrorCode.InvalidArgument, $"kind '{kind}' has state version {current}; expected an earlier version")
+                : (await _conversions.MigrateAsync(kind, StoredGrain.New with { KeptVersion = keep.Version }, current, deadline)).Failure;
+        }
+
+        if (failure is not null) return Fail(failure);
+        var command = new GrainCommand { Kind = kind, KeepVersion = keep }.Serialize();
+        var entry = Commands.Of(GrainStatePart.PartName, command, session: null, requestHash: 0, replica.NowMs, lastHash);
+        (var reply, failure, _) = await replica.ProposeWithIndexAsync(entry, deadline);
+        if ((reply?.Failure ?? failure) is { } failed) return Fail(failed);
+        Audit(from, request, $"store kind '{kind}' in state version {(keep.HasVersion ? keep.Version : current)}", failure: null);
+        return new RepairReply { IsUnfinished = reply!.Found };
     }
 
     async ValueTask<RepairReply> ChangeAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
@@ -97,8 +130,11 @@ sealed class RepairService
         if (request.HasDeactivate) return await DeactivateAsync(request, stored, deadline);
         var (stateVersion, unclear) = request.HasMigrate ? _conversions.StateVersionOf(kind) : default;
         if (earlier is null && unclear is not null) return Fail(unclear);
-        if (earlier is null && request.HasMigrate && (stored.Version == 0 || stored.StateVersion >= stateVersion))
-            return new RepairReply { Result = new() { Version = stored.Version, StateVersion = stateVersion } };
+        stored = stored with { KeptVersion = replica.Part<GrainStatePart>().KeptVersionOf(kind) };
+        var target = Math.Min(stateVersion, stored.KeptVersion ?? stateVersion);
+        var hasTarget = stored.KeptVersion is null ? stored.StateVersion >= target : stored.StateVersion <= target;
+        if (earlier is null && request.HasMigrate && (stored.Version == 0 || hasTarget))
+            return new RepairReply { Result = new() { Version = stored.Version, StateVersion = target } };
 
         var applied = earlier ?? await CommitAsync(replica, request, stored, stateVersion, hash, deadline);
         if (applied.Failure is not null) return Fail(applied.Failure.Clone());
@@ -106,7 +142,7 @@ sealed class RepairService
         var wasActive = earlier is null && await _activations.DeactivateAsync(kind, identity, deadline) == true;
         return new RepairReply
         {
-            Result = new() { Version = applied.Version, WasActive = wasActive, WasMigrated = request.HasMigrate, StateVersion = stateVersion },
+            Result = new() { Version = applied.Version, WasActive = wasActive, WasMigrated = request.HasMigrate, StateVersion = target },
         };
     }
 

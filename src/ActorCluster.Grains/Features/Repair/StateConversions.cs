@@ -58,7 +58,7 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
         };
     }
 
-    /// <summary>Migrates a stored state to a later version, and returns the bytes to store.</summary>
+    /// <summary>Migrates a stored state to the application's version, or to the one in which it is kept, and returns the bytes to store.</summary>
     public async ValueTask<(ConvertedState? State, Failure? Failure)> MigrateAsync(
         string kind, StoredGrain stored, uint version, CancellationToken ct)
     {
@@ -68,13 +68,17 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
         if (failure is not null) return (null, Failures.NotExecuted(failure.Code, failure.Message));
 
         // During a deployment, the node may have migrated the state to another version.
-        return reply!.ConvertedState.StateVersion == version
+        return reply!.ConvertedState.StateVersion == Math.Min(version, stored.KeptVersion ?? version)
             ? (reply.ConvertedState, null)
             : (null, Failures.NotExecuted(ErrorCode.Conflict, $"a node of kind '{kind}' runs another version; finish the deployment"));
     }
 
-    static ConvertState RequestOf(string kind, StoredGrain stored) =>
-        new() { Kind = kind, State = stored.State, StateVersion = stored.StateVersion, Version = stored.Version };
+    static ConvertState RequestOf(string kind, StoredGrain stored)
+    {
+        var request = new ConvertState { Kind = kind, State = stored.State, StateVersion = stored.StateVersion, Version = stored.Version };
+        if (stored.KeptVersion is { } kept) request.KeptVersion = kept;
+        return request;
+    }
 
     LinkMessage Convert(ConvertState request)
     {
@@ -92,14 +96,23 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
                 return new() { ConvertedState = new() { Result = json, ShownState = shown?.State ?? ByteString.Empty } };
             }
 
+            // Without a grain, the request only asks whether the kind can be converted back.
+            if (request is { Migrate: true, Version: 0, HasKeptVersion: true })
+            {
+                kinds.OptionsOf(request.Kind).StepsBackTo(request.KeptVersion);
+                return new() { ConvertedState = new() { StateVersion = Math.Min(request.KeptVersion, codec.StateVersion) } };
+            }
+
             var state = request.Replace is { } replace ? codec.FromJson(replace.Json.Memory, replace.AllowUnknown, stored) : codec.Migrate(stored);
+            var version = request.HasKeptVersion ? Math.Min(request.KeptVersion, codec.StateVersion) : codec.StateVersion;
+            if (version < codec.StateVersion) state = codec.Revert(state, version);
             return new LinkMessage
             {
                 ConvertedState = new()
                 {
                     Result = state,
-                    StateVersion = codec.StateVersion,
-                    IndexValues = kinds.IndexValuesOf(request.Kind, state, codec.StateVersion),
+                    StateVersion = version,
+                    IndexValues = kinds.IndexValuesOf(request.Kind, state, version),
                     DependsOnVersion = request.Replace is null || codec.DependsOnEvents(request.Replace.AllowUnknown),
                 },
             };

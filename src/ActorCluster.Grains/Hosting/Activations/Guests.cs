@@ -77,6 +77,7 @@ sealed class Guests
         var stored = new StoredGrain(state.State, Epoch.From(state.Epoch), state.Version)
         {
             StateVersion = state.StateVersion,
+            KeptVersion = request.HasKeptVersion ? request.KeptVersion : null,
             Reminders = Model.ReminderSet.Of(state.Reminders),
         };
         var rejection = _guests.ContainsKey(id) ? null : CheckAdmission(request, stored);

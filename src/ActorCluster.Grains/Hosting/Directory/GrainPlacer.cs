@@ -249,6 +249,7 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
                 Reminders = { stored.Reminders.All },
             },
         };
+        if (stored.KeptVersion is { } kept) request.KeptVersion = kept;
         if (stored.Collections is { } collections) request.RowsHeader = collections.Source.Header;
         return new PlacedGrain { Id = activation.Address.Id, Host = request, IsPlain = activation.IsPlain };
     }

@@ -25,6 +25,7 @@ static class GrainChunks
         const int chunkBytes = 256 * 1024;
         if (rows.TryGet(GrainRows.Held, out _)) yield return new GrainStates { EffectsHeld = true }.ToByteString();
         if (SurvivorFenceRow.Read(rows) is { Fences.Count: > 0 } fences) yield return new GrainStates { Fences = fences }.ToByteString();
+        if (KeptVersions.Read(rows) is { KeptVersions.Count: > 0 } kept) yield return kept.ToByteString();
         foreach (var index in IndexSnapshots.Chunks(rows)) yield return index;
         var chunk = new GrainStates();
         var bytes = 0;
@@ -86,6 +87,7 @@ static class GrainChunks
             foreach (var row in rows.Read(CollectionKeys.All.From, CollectionKeys.All.To)) both.Set(row.Key, row.Value);
             if (rows.TryGet(GrainRows.Held, out _)) both.Set(GrainRows.Held, ByteString.Empty);
             SurvivorFenceRow.Unite(both, rows);
+            KeptVersions.Unite(both, rows);
             indexes.AddRange(IndexRows.ReadIndexes(rows));
             outbox.TakeIn(new OutboxView(rows), partition);
             letters.TakeIn(rows);

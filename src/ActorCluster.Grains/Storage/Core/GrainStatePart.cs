@@ -84,9 +84,15 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
     internal ulong ConfirmedVersionOf(byte[] row) => _store.Rows.TryBorrow(row, out var value) ? GrainRows.ConfirmedVersionOf(value) : 0;
 
     /// <summary>Returns a grain's applied state together with its collections, for an activation on this node.</summary>
-    internal StoredGrain Open(string kind, string identity) => _store.TryGet(KeyOf(kind, identity), out var grain)
-        ? grain with { Collections = _store.Collections.HasRows ? _published.Open(_store.Rows, _range, kind, identity) : _published.Empty }
-        : StoredGrain.New with { Collections = _published.Empty };
+    internal StoredGrain Open(string kind, string identity)
+    {
+        var mayHaveRows = _store.TryGet(KeyOf(kind, identity), out var grain) && _store.Collections.HasRows;
+        var collections = mayHaveRows ? _published.Open(_store.Rows, _range, kind, identity) : _published.Empty;
+        return grain with { Collections = collections, KeptVersion = KeptVersionOf(kind) };
+    }
+
+    /// <inheritdoc cref="KeptVersions.Of"/>
+    internal uint? KeptVersionOf(string kind) => _store.KeptVersions.Of(kind);
 
     public CommandReply Apply(ByteString payload, in ApplyContext context) => Apply(GrainCommand.Parser.ParseFrom(payload.Span), context);
 
@@ -97,6 +103,7 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
     public CommandReply Apply(GrainCommand command, in ApplyContext context)
     {
         if (command.Fences is { } fences) return Apply(fences);
+        if (command.KeepVersion is { } keep) return Apply(command.Kind, keep);
         if (command.Index is { } step) return _store.Indexes.Apply(step);
         if (command.Expiry is { } expiry) return ExpiryRules.Apply(this, command.Kind, expiry, context);
         if (command.Progress is { } progress) return new ProgressApplier(_store, _range, _watch).Apply(progress, context);
@@ -155,6 +162,8 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
         if (epoch < grain.Epoch) return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} was superseded by {grain.Epoch}");
         if (command.OnlyInTerm && epoch.Term != context.Term)
             return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} ended before term {context.Term}");
+        if (command.HasState && command.StateVersion > KeptVersionOf(command.Kind))
+            return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{key}: its kind is now stored in state version {KeptVersionOf(command.Kind)}");
         var locked = _store.Locks.Find(key);
         var followsLock = locked?.IsBaseOf(command) == true;
         if (command.BaseVersion != grain.Version && !followsLock)
@@ -269,8 +278,22 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
         return new CommandReply();
     }
 
+    /// <returns>A reply that says whether a prepared turn may still store a later version.</returns>
+    CommandReply Apply(string kind, KeepVersion keep)
+    {
+        _store.KeptVersions.Set(kind, keep.HasVersion ? keep.Version : null);
+        var kept = KeptVersionOf(kind);
+        return new CommandReply { Found = _store.Locks.All.Any(locked => locked.Turn.Kind == kind && locked.Turn.StateVersion > kept) };
+    }
+
     CommandReply ApplyImport(GrainCommand command, in ApplyContext context)
     {
+        if (KeptVersionOf(command.Kind) is { } kept && ImportBatch.Parser.ParseFrom(command.Imported).Grains.Any(grain => grain.StateVersion > kept))
+        {
+            var message = $"kind '{command.Kind}' is stored in state version {kept}; to import a later one, run 'actorctl grain migrate' first";
+            return new CommandReply { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, message) };
+        }
+
         foreach (var grain in _store.Locks.HasAny ? ImportBatch.Parser.ParseFrom(command.Imported).Grains : [])
             if (_store.Locks.Check(KeyOf(command.Kind, grain.Identity)) is { } locked) return new CommandReply { Failure = locked };
         var import = new ImportApplier(_store, _range, command, context);

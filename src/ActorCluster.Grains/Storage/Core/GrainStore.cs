@@ -22,6 +22,8 @@ sealed class GrainStore(IRowStore rows)
 
     public GrainLocks Locks { get; } = new(rows);
 
+    public KeptVersions KeptVersions { get; } = new(rows);
+
     /// <summary>Returns the rows with all current locks, for a snapshot or a split.</summary>
     public IRowStore WithLocks()
     {

@@ -15,6 +15,9 @@ readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong Version)
     /// <summary>Gets the schema version of the state (see <see cref="GrainKindOptions.StateVersion"/>).</summary>
     public uint StateVersion { get; init; }
 
+    /// <summary>The version in which its partition keeps the kind, if it has one and the grain was read for an activation.</summary>
+    internal uint? KeptVersion { get; init; }
+
     /// <summary>The grain's collections, if it was read for an activation on the node that holds them.</summary>
     internal CollectionBasis? Collections { get; init; }
 

@@ -46,6 +46,7 @@ sealed class GrainTurns
         Version = stored.Version;
         IntendedIdentity = GrainKeys.IntendedIdentity(grain, identity);
         _stateVersion = stored.StateVersion;
+        KeptVersion = stored.KeptVersion < _stateVersion ? stored.KeptVersion : null;
         _indexes = KindIndexes.Of(grain.GetType(), kind, _stateVersion);
     }
 
@@ -60,6 +61,9 @@ sealed class GrainTurns
 
     /// <summary>Whether the kind's state version has yet to be stored.</summary>
     internal bool HasNewStateVersion { get; set; }
+
+    /// <summary>The earlier version in which new states are stored, or null. The stored bytes then differ from those of the activation.</summary>
+    uint? KeptVersion { get; }
 
     /// <summary>Whether initializers generate a part of the state, which the first turn must commit.</summary>
     internal bool HasGeneratedState { get; }
@@ -301,11 +305,18 @@ sealed class GrainTurns
         var storesState = !state.Equals(work.Basis.State) || (HasNewStateVersion && (collections is not null || createsGrain));
         if (work.UsesReserve && (storesState || effects is not null)) (effects ??= new TurnEffects()).UsesReserve = true;
         var hasOnlyReply = !storesState && effects is null && collections is null && work.Notifications is null;
-        return hasOnlyReply ? reply : reply with
+        if (hasOnlyReply) return reply;
+        var reverted = storesState && !work.DeletesState && KeptVersion is { } kept ? _grain.Options.Revert(state, kept, _grain) : null;
+        if (reverted is not null && RequestValidation.CheckValue("state", reverted.Length) is { } grown) return TurnResult.Of(grown);
+
+        // An index describes what is stored, which may be less than the turn has written.
+        var indexed = reverted is null ? state : _grain.Options.Read(new(reverted, Epoch.None, 1) { StateVersion = KeptVersion!.Value }, _grain).State;
+        return reply with
         {
             NewState = storesState ? state : null,
+            RevertedState = reverted,
             Collections = collections,
-            IndexValues = (storesState || createsGrain) && !work.DeletesState ? _indexes?.ValuesOf(_grain.Model.Show(state)) : null,
+            IndexValues = (storesState || createsGrain) && !work.DeletesState ? _indexes?.ValuesOf(_grain.Model.Show(indexed)) : null,
             Effects = effects,
             Notifications = work.Notifications,
             WroteNothing = reply.WroteNothing && !storesState && effects is null,
@@ -334,9 +345,9 @@ sealed class GrainTurns
         Identity = _grain.Identity,
         Epoch = _grain.Epoch.ToMessage(),
         HasState = turn.ChangesSomething ? turn.NewState is not null : throw new ArgumentException("the turn changed nothing", nameof(turn)),
-        State = turn.NewState ?? ByteString.Empty,
+        State = turn.RevertedState ?? turn.NewState ?? ByteString.Empty,
         IndexValues = turn.IndexValues ?? ByteString.Empty,
-        StateVersion = turn.NewState is null ? 0 : _stateVersion,
+        StateVersion = turn.NewState is null ? 0 : KeptVersion ?? _stateVersion,
         ReplyType = turn.ReplyType,
         Reply = turn.ReplyBytes,
         BaseVersion = Version,
@@ -346,6 +357,7 @@ sealed class GrainTurns
     /// <summary>If the new state only appends to the applied state, reduces the entry to the appended bytes.</summary>
     internal void Shorten(GrainCommand command)
     {
+        if (KeptVersion is not null) return;
         var applied = _grain.Applied.Span;
         if (!_grain.Model.IsEventSourced || IsMigrated || !command.HasState || applied.IsEmpty || !command.State.Span.StartsWith(applied)) return;
         command.State = ByteString.CopyFrom(command.State.Span[applied.Length..]);
@@ -355,7 +367,7 @@ sealed class GrainTurns
     /// <summary>If a large state has changed only in parts, reduces the entry to a delta.</summary>
     internal void ToDelta(GrainCommand command)
     {
-        if (!IsMigrated && command is { Appends: false, State.Length: >= GrainLimits.LargeStateBytes })
+        if (!IsMigrated && KeptVersion is null && command is { Appends: false, State.Length: >= GrainLimits.LargeStateBytes })
             StateDelta.Shorten(command, _grain.Applied.Span);
     }
 

@@ -9,6 +9,7 @@ namespace ActorCluster.Grains.Turns;
 sealed class TurnBatch(GrainBasis committed)
 {
     ByteString? _state;
+    ByteString? _reverted;
     ByteString? _indexValues;
     TurnEffects? _effects;
     TurnNotifications? _notifications;
@@ -26,6 +27,7 @@ sealed class TurnBatch(GrainBasis committed)
     /// <summary>The changes of all turns, as if they were one turn without a reply.</summary>
     public TurnResult Combined => new(null, null, ByteString.Empty, _state)
     {
+        RevertedState = _reverted,
         Effects = _effects,
         Collections = Basis.Collections,
         IndexValues = _indexValues,
@@ -42,6 +44,7 @@ sealed class TurnBatch(GrainBasis committed)
         if (!turn.ChangesSomething) return;
 
         _state = turn.NewState ?? _state;
+        _reverted = turn.RevertedState ?? _reverted;
         _indexValues = turn.IndexValues ?? _indexValues;
         if (turn.Effects is { } effects) (_effects ??= new TurnEffects()).MergeFrom(effects);
         Basis = Basis.After(turn);

@@ -15,6 +15,9 @@ sealed record TurnResult(Failure? Failure, IMessage? Reply, ByteString ReplyByte
     /// <summary>The type of the reply, as it is reported to the caller.</summary>
     internal string ReplyType { get; init; } = "";
 
+    /// <summary>The bytes to store instead of <see cref="NewState"/>, if the kind is kept in an earlier version.</summary>
+    internal ByteString? RevertedState { get; init; }
+
     /// <summary>The effects that commit atomically with the new state, or null.</summary>
     internal TurnEffects? Effects { get; init; }
 

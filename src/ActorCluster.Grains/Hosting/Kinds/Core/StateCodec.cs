@@ -78,6 +78,15 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         return RequestValidation.CheckValue("state", bytes.Length) is { } large ? throw new InvalidDataException(large.Message) : bytes;
     });
 
+    /// <summary>Converts the bytes of the current version back to an earlier one.</summary>
+    /// <exception cref="InvalidDataException">The kind cannot convert the state, or cannot store or read the result.</exception>
+    public ByteString Revert(ByteString state, uint version) => Guarded(() =>
+    {
+        var bytes = options.Revert(state, version, prototype);
+        Read(new StoredGrain(bytes, Epoch.None, Version: 1) { StateVersion = version });
+        return RequestValidation.CheckValue("state", bytes.Length) is { } large ? throw new InvalidDataException(large.Message) : bytes;
+    });
+
     /// <summary>Migrates a stored state and returns it as JSON. A protobuf state uses protobuf's standard mapping.</summary>
     /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
     public ByteString ToJson(StoredGrain stored) => Guarded(() =>

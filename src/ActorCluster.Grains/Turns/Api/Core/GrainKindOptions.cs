@@ -101,11 +101,14 @@ public sealed record GrainKindOptions
     /// <typeparam name="TNew">The type of the state in the next version.</typeparam>
     /// <param name="version">The version to convert. A state that was stored without one has version 0. Add versions in ascending order.</param>
     /// <param name="convert">Converts a state. It must return the same result on every node.</param>
+    /// <param name="revert">
+    /// Converts a state back, so that <c>actorctl grain migrate --to</c> can prepare a rollback. Whatever it leaves out is then lost.
+    /// </param>
     /// <exception cref="ArgumentException">The conversion does not continue from the version and the type of the previous one.</exception>
-    public GrainKindOptions MigrateFrom<TOld, TNew>(uint version, Func<TOld, TNew> convert)
+    public GrainKindOptions MigrateFrom<TOld, TNew>(uint version, Func<TOld, TNew> convert, Func<TNew, TOld>? revert = null)
         where TOld : class
         where TNew : class =>
-        this with { Migrations = StateMigration.After(Migrations, version, convert), StateVersion = Math.Max(StateVersion, version + 1) };
+        this with { Migrations = StateMigration.After(Migrations, version, convert, revert), StateVersion = Math.Max(StateVersion, version + 1) };
 
     /// <summary>The time to live in milliseconds, or 0 if there is none.</summary>
     internal ulong TimeToLiveMs => (ulong)((TimeToLive?.Ticks ?? 0) / TimeSpan.TicksPerMillisecond);
@@ -142,6 +145,28 @@ public sealed record GrainKindOptions
             throw new InvalidDataException($"the stored state has version {stored.StateVersion}; this node knows versions up to {StateVersion}");
         var state = grain.Model.Migrate(stored.State, bytes => Convert(bytes, stored.StateVersion, grain.GetType()));
         return stored with { State = state, StateVersion = StateVersion };
+    }
+
+    /// <summary>Converts a state of the current version back to an earlier one.</summary>
+    /// <exception cref="InvalidDataException">A step has no reverse function.</exception>
+    internal ByteString Revert(ByteString state, uint version, ReplicatedGrain grain)
+    {
+        var steps = StepsBackTo(version);
+        return grain.Model.Migrate(state, bytes => steps.Aggregate(bytes, (later, revert) => revert(grain.GetType(), later)));
+    }
+
+    /// <exception cref="InvalidDataException">A step has no reverse function.</exception>
+    internal List<Func<Type, ByteString, ByteString>> StepsBackTo(uint version)
+    {
+        var steps = new List<Func<Type, ByteString, ByteString>>();
+        for (var from = StateVersion; from > version; from--)
+        {
+            steps.Add(Migrations?.Find(from - 1)?.Revert ?? throw new InvalidDataException(
+                $"no migration converts state version {from} back; pass the reverse function to MigrateFrom, "
+                + "or run 'actorctl grain migrate' without --to"));
+        }
+
+        return steps;
     }
 
     ByteString Convert(ByteString state, uint version, Type grain)
