@@ -131,6 +131,7 @@ public sealed class ActorCtl
             new ApplicationCommands(this).Root,
             new KvCommands(this).Root,
             new GrainCommands(this).Root,
+            new Repair.EraseCommand(this).Root,
             new DeadLetterCommands(this).Root,
             new TopicCommands(this).Root,
             new WorkflowCommands(this).Root,

@@ -39,6 +39,9 @@ public sealed record KeyspaceOptions
     /// <summary>Whether replicas track their changes for a continuous backup.</summary>
     internal bool TracksChanges { get; init; }
 
+    /// <summary>Gets how long the continuous backup keeps its points, or zero if there is none.</summary>
+    internal TimeSpan BackupRetention { get; init; }
+
     /// <summary>How long one attempt at another node may take before the router retries. A paused leader never responds.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

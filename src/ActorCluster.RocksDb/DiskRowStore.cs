@@ -161,7 +161,8 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     /// <summary>Makes the recent rows immutable. Rows that an earlier attempt failed to flush remain in a layer below them.</summary>
     SnapshotRows Freeze()
     {
-        var rewrites = _upkeep.HasFlag(RowUpkeep.Rewrite) && Sizes is { IsWasteful: true };
+        var purges = _upkeep.HasFlag(RowUpkeep.Purge);
+        var rewrites = purges || (_upkeep.HasFlag(RowUpkeep.Rewrite) && Sizes is { IsWasteful: true });
         Interlocked.Increment(ref _flushes);
         if (_recent.Count + _removed.Count > 0)
         {
@@ -171,7 +172,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
 
         BeginLayer();
         disk.Opened(this);
-        return _keeping = new SnapshotRows(disk, group, _database, _below) { LiveBytes = _live.All, Rewrites = rewrites };
+        return _keeping = new SnapshotRows(disk, group, _database, _below) { LiveBytes = _live.All, Rewrites = rewrites, MustRewrite = purges };
     }
 
     void BeginLayer()

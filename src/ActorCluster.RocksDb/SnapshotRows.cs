@@ -19,6 +19,9 @@ sealed class SnapshotRows(DiskRows disk, GroupId group, Database? database, RowL
     /// <summary>Gets whether to write all rows to a new database, which then has no dead rows.</summary>
     public bool Rewrites { get; init; }
 
+    /// <summary>Gets whether the snapshot must fail if the disk has no space for that.</summary>
+    public bool MustRewrite { get; init; }
+
     /// <summary>Gets whether <see cref="Database"/> is such a new one.</summary>
     public bool IsRewritten { get; private set; }
 
@@ -39,7 +42,7 @@ sealed class SnapshotRows(DiskRows disk, GroupId group, Database? database, RowL
             (Database, IsRewritten) = (rewritten, true);
             return true;
         }
-        catch (DiskFullException)
+        catch (DiskFullException) when (!MustRewrite)
         {
             return false; // The changes alone may still fit.
         }

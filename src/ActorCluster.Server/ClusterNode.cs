@@ -423,7 +423,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part, new ArchivePart(), new ApplicationBuildsPart()]);
         _rows = new NodeRowStores(_options, _setup, Memory, _member, Fail);
         var keyspace = _options.Keyspace with { Memory = Memory };
-        if (!string.IsNullOrEmpty(_options.BackupTo)) keyspace = keyspace with { TracksChanges = true };
+        if (!string.IsNullOrEmpty(_options.BackupTo)) keyspace = keyspace with { TracksChanges = true, BackupRetention = _options.BackupRetention };
         var directory = _options.IsInMemory || !_setup.Files.IsOfSystem ? null : _options.DataDirectory;
         var builds = new BuildRegistry(_member, _setup.Time);
         _keyspace = new KeyspaceHost(Name, Observers, _dated, keyspace, _options.Grains, _rows, _member, builds, directory, Fail);

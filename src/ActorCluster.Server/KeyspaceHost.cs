@@ -21,6 +21,7 @@ using ActorCluster.Raft.Storage;
 using ActorCluster.Space;
 using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore;
+using Microsoft.Extensions.Logging;
 using Proto;
 using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 
@@ -59,6 +60,7 @@ sealed class KeyspaceHost(
 
     MemoryWatch? _memory;
     SpaceReclaimer? _reclaimer;
+    ErasureCleanup? _cleanup;
     SpaceMonitor? _space;
     ActorSystem? _system;
     PID? _chores;
@@ -165,6 +167,10 @@ sealed class KeyspaceHost(
         _splits.Start();
         Loads.Start();
         _reclaimer = new SpaceReclaimer(member.Raft!, State, rows, setup.Time);
+        var record = dataDirectory is null ? null : new AtomicFile(setup.Files, Path.Combine(dataDirectory, ErasureCleanup.FileName));
+        _cleanup = new ErasureCleanup(member.Raft!, member.Snapshots, State, rows, record, setup.Time, setup.Loggers.CreateLogger<ClusterNode>());
+        _cleanup.Start();
+        Warnings.Watch(_cleanup.Condition);
         _memory = new MemoryWatch(options.Memory, rows.MostRecentBytes, member.Raft!, State, setup.Time);
     }
 
@@ -225,6 +231,7 @@ sealed class KeyspaceHost(
     public async Task StopAsync()
     {
         _memory?.Dispose();
+        if (_cleanup is not null) await _cleanup.DisposeAsync();
         _reclaimer?.Dispose();
         _space?.Dispose();
         _transactions?.Dispose();

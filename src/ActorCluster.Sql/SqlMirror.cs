@@ -128,7 +128,7 @@ public sealed class SqlMirror : IDisposable
             {
                 while (true)
                 {
-                    await session.SynchronizeAsync(at: null, progress, ct);
+                    await session.SynchronizeAsync(at: null, progress, isLast: false, ct);
                     if (_last.Error is not null) MirrorLog.Recovered(_logger, session.State.Point);
                     _last = new(session.State, IsWaiting: false, Error: null, session.BlockedViews);
                     failures = 0;
@@ -159,7 +159,7 @@ public sealed class SqlMirror : IDisposable
 
         async Task CopyPointAsync(MirrorSession session)
         {
-            await session.SynchronizeAsync(at, progress, ct);
+            await session.SynchronizeAsync(at, progress, isLast: true, ct);
             while (session.BlockedViews is not null)
             {
                 await session.IdleAsync(_pollInterval, ct);

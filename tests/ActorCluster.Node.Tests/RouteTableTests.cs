@@ -28,7 +28,7 @@ public sealed class RouteTableTests(MappedApiTests.Application application)
             + "InspectWorkflow ListGrainIndexes ListGrains ListWorkflows LocateGrain QueryWorkflow ReadGrainCollection ReadGrainState",
         ["Writer Kinds"] = "CancelWorkflow ChangeWorkflows RemoveWorkflowSignal RestartWorkflow ResumeWorkflow RetryWorkflow SignalWorkflow "
             + "StartWorkflow TerminateWorkflow UpdateWorkflow",
-        ["Operator Cluster"] = "CancelReminder CreateToken DeactivateGrain DeleteGrainState DiscardDeadLetter FireReminder GetAuditLog "
+        ["Operator Cluster"] = "CancelReminder CreateToken DeactivateGrain DeleteGrainState DiscardDeadLetter Erase FireReminder GetAuditLog "
             + "GetDeadLetter ImportGrains ListDeadLetters ListTokens OperateCluster ReplaceGrainState RetryDeadLetter RevokeToken RotateToken",
     };
 

@@ -87,6 +87,17 @@ public sealed class GrainRepairClient
     public Task<RepairResult> DeactivateAsync(string kind, string identity, CancellationToken ct = default) =>
         ChangeAsync(new() { Kind = kind, Identity = identity, Deactivate = true }, null, ct);
 
+    /// <summary>
+    /// Erases an identity from some kinds, workflow types and keyed topics, and has the nodes rewrite their files. It is not atomic, and it is safe
+    /// to retry, so call it again after a failure.
+    /// </summary>
+    /// <returns>What was erased, and which copies remain.</returns>
+    public Task<ErasureReceipt> EraseAsync(ErasureRequest request, CancellationToken ct = default) => EraseForAsync(request, new(), ct);
+
+    /// <summary>Erases an identity on behalf of the caller that <paramref name="origin"/> names.</summary>
+    internal Task<ErasureReceipt> EraseForAsync(ErasureRequest request, RepairRequest origin, CancellationToken ct) =>
+        new Eraser(_caller, Partitions, _exceptionOf, request.Clone(), origin).RunAsync(ct);
+
     /// <summary>Has all partitions store a kind in an earlier state version from now on or, with null, in that of the application.</summary>
     internal async Task KeepVersionAsync(string kind, uint? version, CancellationToken ct)
     {

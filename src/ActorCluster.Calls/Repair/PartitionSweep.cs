@@ -4,12 +4,12 @@ using ActorCluster.Protocol.Links;
 
 namespace ActorCluster.Calls;
 
-/// <summary>Sends a repair request that is safe to repeat to the leader of every partition, and follows splits and merges.</summary>
+/// <summary>Sends a repair request that is safe to retry to the leader of every partition, and follows splits and merges.</summary>
 sealed class PartitionSweep(PartitionCaller caller, TimeSpan attemptTimeout, Func<Failure, Exception> exceptionOf)
 {
     const int Concurrency = 16;
 
-    /// <summary>The pause before a request is repeated, or before the partition map is read again.</summary>
+    /// <summary>The pause before a request is retried, or before the partition map is read again.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Returns the replies, whose scopes cover all hashes.</summary>

@@ -34,11 +34,13 @@ static class RepairRules
             _ => null,
         };
 
-    static Failure? CheckTarget(RepairRequest request) => CallLimits.CheckKey("kind", request.Kind) ?? request switch
+    static Failure? CheckTarget(RepairRequest request) => request switch
     {
-        { KeepVersion: not null } => request.Scope is null ? Invalid("scope is missing") : null,
+        { KeepVersion: not null, Scope: null } or { Erase.Action: not EraseAction.CheckNode, Scope: null } => Invalid("scope is missing"),
+        { KeepVersion: not null } => CallLimits.CheckKey("kind", request.Kind),
+        { Erase: { } step } => ErasureRules.Check(request.Identity, step),
         { Scope: not null } => Invalid("scope does not apply to this operation"),
-        _ => CallLimits.CheckKey("identity", request.Identity),
+        _ => CallLimits.CheckKey("kind", request.Kind) ?? CallLimits.CheckKey("identity", request.Identity),
     };
 
     static Failure? Check(ReadCollection read) =>

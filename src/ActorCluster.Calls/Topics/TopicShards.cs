@@ -35,6 +35,8 @@ static class TopicShards
     /// <summary>Returns the key of the handler that subscribes a kind to a topic.</summary>
     public static string HandlerOf(string topic) => "events:" + topic;
 
+    public static string NoSuchTopic(string topic) => $"there is no keyed topic '{topic}'; a keyed topic exists from its first event on";
+
     public static int NumberOf(string key, int shards)
     {
         var bytes = Encoding.UTF8.GetByteCount(key);

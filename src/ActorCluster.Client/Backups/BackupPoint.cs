@@ -13,8 +13,12 @@ sealed class BackupPoint
 
     const int ReadAtOnce = 4;
 
+    /// <summary>The capability level from which a cluster knows erased messages and events.</summary>
+    const uint ErasureLevel = 11;
+
     readonly IBackupPlace _place;
     readonly ArchivePoint? _point;
+    ArchivedErasures _erasures = ArchivedErasures.None;
 
     BackupPoint(IBackupPlace place, BackupManifest manifest, ArchivePoint? point) => (_place, Manifest, _point) = (place, manifest, point);
 
@@ -30,7 +34,7 @@ sealed class BackupPoint
 
     GrainReader Grains => field ??= new GrainReader(this);
 
-    /// <summary>Opens the last point at or before a time, or the newest one.</summary>
+    /// <summary>Opens the last point at or before a time, or the newest one, without the data that has been erased since.</summary>
     /// <exception cref="BackupException">The location has no such point.</exception>
     public static async Task<BackupPoint> OpenAsync(IBackupPlace place, DateTimeOffset? at, CancellationToken ct)
     {
@@ -44,7 +48,10 @@ sealed class BackupPoint
 
         var archive = await Archive.FindAsync(place, ct) ?? throw new BackupException(
             $"{place} does not contain a complete backup: {BackupClient.ManifestName} is missing, and so is {Archive.OwnerName}");
-        return Of(archive, await archive.ReadOwnerAsync(ct), await archive.PointAtAsync(at, ct));
+        var point = Of(archive, await archive.ReadOwnerAsync(ct), await archive.PointAtAsync(at, ct));
+        point._erasures = await ArchivedErasures.ReadAsync(archive, point._point!, ct);
+        if (!point._erasures.IsEmpty) point.Manifest.Capability = Math.Max(point.Manifest.Capability, ErasureLevel);
+        return point;
     }
 
     /// <summary>Opens a point that has been read from an archive.</summary>
@@ -83,8 +90,9 @@ sealed class BackupPoint
 
     /// <summary>Reads the pieces of a partition, which are the same every time.</summary>
     /// <exception cref="BackupException">A file is missing or corrupt.</exception>
-    public IAsyncEnumerable<PartitionSnapshot> PiecesAsync(BackupPart part, CancellationToken ct) =>
-        ChainOf(part) is { } chain ? ArchivePieces.OfAsync(chain.ReadAsync([], ct), ct) : BackupReader.PiecesAsync(_place, part, ct);
+    public IAsyncEnumerable<PartitionSnapshot> PiecesAsync(BackupPart part, CancellationToken ct) => ChainOf(part, ArchivedErasures.None) is { } chain
+        ? ArchivePieces.OfAsync(chain.ReadAsync([], ct), ct).Select(piece => _erasures.Apply(piece))
+        : BackupReader.PiecesAsync(_place, part, ct);
 
     /// <summary>Reads several partitions concurrently, and passes their pieces to an action one at a time, each partition's in order.</summary>
     public async Task ForEachPieceAsync(Action<BackupPart, PartitionSnapshot> use, IProgress<BackupProgress>? progress, CancellationToken ct)
@@ -114,6 +122,9 @@ sealed class BackupPoint
         Grains.ReadAsync(kind, identities, ct);
 
     /// <summary>Returns a reader for the records of a partition, or null for a manual backup, which has no index.</summary>
-    public ChainReader? ChainOf(BackupPart part) =>
-        _point is null ? null : new ChainReader((IArchivePlace)_place, _point.Chains.First(chain => chain.Partition == part.Partition).Layers);
+    public ChainReader? ChainOf(BackupPart part) => ChainOf(part, _erasures);
+
+    ChainReader? ChainOf(BackupPart part, ArchivedErasures erasures) => _point is null
+        ? null
+        : new ChainReader((IArchivePlace)_place, _point.Chains.First(chain => chain.Partition == part.Partition).Layers) { Erasures = erasures };
 }

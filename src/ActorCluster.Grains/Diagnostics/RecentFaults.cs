@@ -41,6 +41,17 @@ sealed class RecentFaults(string node, TimeProvider time)
         }
     }
 
+    /// <summary>Drops the faults of an erased grain, whose messages may quote its data.</summary>
+    public void Forget(string kind, string identity)
+    {
+        lock (_gate)
+        {
+            _byGrain.Remove((kind, identity));
+            foreach (var last in _byCause.NewestFirst.Select(group => group.Last).ToList())
+                if (last.Kind == kind && last.Identity == identity) _byCause.Remove((kind, last.Method, last.Exception.Type));
+        }
+    }
+
     /// <summary>Returns a grain's last fault on this node, or null if none is remembered.</summary>
     public GrainFault? LastOf(string kind, string identity)
     {

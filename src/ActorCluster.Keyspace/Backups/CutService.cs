@@ -111,7 +111,7 @@ sealed class CutService : IDisposable
                 ? new CutReply()
                 : Rejected(ErrorCode.Conflict, "another backup is taking a checkpoint");
 
-        var (reply, layer) = await replica.CaptureLayerAsync(request.Id, request.Since, deadline);
+        var (reply, layer) = await replica.CaptureLayerAsync(request, deadline);
         if (layer is null) return reply;
         Forget((request.Id, request.Partition));
         _taken[(request.Id, request.Partition)] = new CheckpointReader(layer, _time.GetTimestamp()) { IsSingleThreaded = replica.IsSingleThreaded };

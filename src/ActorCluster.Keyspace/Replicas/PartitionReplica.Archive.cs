@@ -20,12 +20,12 @@ sealed partial class PartitionReplica
 
     /// <summary>Captures the changes since a state with a linearizable read, and resumes writes.</summary>
     /// <returns>The reply, and the layer unless the capture failed or nothing has changed.</returns>
-    internal async ValueTask<(CutReply Reply, CapturedLayer? Layer)> CaptureLayerAsync(ulong checkpoint, ArchiveMark? since, CancellationToken ct)
+    internal async ValueTask<(CutReply Reply, CapturedLayer? Layer)> CaptureLayerAsync(CutRequest request, CancellationToken ct)
     {
         // The read bypasses the limit of requests in flight, which the paused writes may have reached.
         try
         {
-            var read = await group.ReadAsync(_ => CaptureLayer(checkpoint, since), ct);
+            var read = await group.ReadAsync(_ => CaptureLayer(request), ct);
             return read.Ok ? read.Value : (new CutReply { Failure = Rejection(read.Error, read.Message) }, null);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -34,12 +34,13 @@ sealed partial class PartitionReplica
         }
         finally
         {
-            ResumeWrites(checkpoint);
+            ResumeWrites(request.Id);
         }
     }
 
-    (CutReply Reply, CapturedLayer? Layer) CaptureLayer(ulong checkpoint, ArchiveMark? since)
+    (CutReply Reply, CapturedLayer? Layer) CaptureLayer(CutRequest request)
     {
+        var (checkpoint, since) = (request.Id, request.Since);
         if (!Serves(key: null, hash: null)) return (new CutReply { Failure = NotServed() }, null);
         // The leader of a later term has not paused its writes.
         if (_gate.Release(checkpoint) != machine.AppliedTerm)
@@ -49,6 +50,8 @@ sealed partial class PartitionReplica
         var mark = Mark;
         var continues = since?.Group == mark.Group && since.Generation == mark.Generation;
         var layer = mark.Equals(since) ? null : machine.CaptureLayer(continues ? since!.Index : null);
-        return (new CutReply { Mark = mark, HasData = layer is not null, IsBase = layer is { IsBase: true } }, layer);
+        var reply = new CutReply { Mark = mark, HasData = layer is not null, IsBase = layer is { IsBase: true }, Version = machine.Version };
+        if (request.HasErasuresAfter) reply.Erasures.Add(machine.ErasuresAfter(request.ErasuresAfter));
+        return (reply, layer);
     }
 }

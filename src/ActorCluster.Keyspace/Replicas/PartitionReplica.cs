@@ -83,6 +83,18 @@ sealed partial class PartitionReplica(
     /// <inheritdoc cref="PartitionStateMachine.HasUpkeep"/>
     internal bool HasUpkeep => machine.HasUpkeep;
 
+    /// <inheritdoc cref="PartitionStateMachine.ErasureMark"/>
+    internal ErasureMark? ErasureMark => machine.ErasureMark;
+
+    /// <inheritdoc cref="PartitionStateMachine.MayPurge"/>
+    internal bool MayPurge => machine.MayPurge;
+
+    /// <inheritdoc cref="PartitionStateMachine.PurgedVersion"/>
+    internal ulong PurgedVersion => machine.PurgedVersion;
+
+    /// <summary>Gets or sets the version up to which no file of this node holds what the partition has erased. Any thread may use it.</summary>
+    internal ulong CleanVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <inheritdoc cref="PartitionStateMachine.RequestUpkeep"/>
     internal void RequestUpkeep(RowUpkeep upkeep) => machine.RequestUpkeep(upkeep);
 

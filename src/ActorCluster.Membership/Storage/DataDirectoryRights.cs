@@ -7,7 +7,10 @@ static class DataDirectoryRights
 {
     /// <summary>The entries that a node creates, without the extensions of their temporary files.</summary>
     static readonly string[] Entries =
-        ["forming", "identity", "leaving", "lock", "log", "log-end", "reserve", "rows", "running", "scratch", "second-cluster", "snapshots", "view"];
+    [
+        "erased", "forming", "identity", "leaving", "lock", "log", "log-end", "reserve", "rows", "running", "scratch", "second-cluster", "snapshots",
+        "view",
+    ];
 
     static readonly string[] Extensions = ["", ".new", ".link"];
 

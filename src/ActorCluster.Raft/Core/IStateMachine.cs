@@ -38,6 +38,14 @@ interface IStateMachine
     /// <summary>Gets whether a requested snapshot is useful even without a new entry, because it frees memory or disk space.</summary>
     internal bool NeedsSnapshot => false;
 
+    /// <summary>Gets whether a snapshot is required because the log and the last snapshot hold erased data.</summary>
+    internal bool MustPurge => false;
+
+    /// <summary>Called when the last capture is a durable snapshot, and the log has released the entries that it covers.</summary>
+    internal void OnSnapshotDurable()
+    {
+    }
+
     /// <summary>Gets whether a snapshot would cost much more now than shortly afterward.</summary>
     internal bool DefersSnapshot => false;
 

@@ -57,6 +57,8 @@ sealed class TimedLog(INodeLog log, TimeProvider time) : INodeLog
 
     public IReadOnlyList<GroupId> TakeLaggards() => log.TakeLaggards();
 
+    public bool TryPurge(IReadOnlySet<GroupId> current) => log.TryPurge(current);
+
     public void Dispose() => log.Dispose();
 
     TimeSpan With(TimeSpan sync) => _mean + ((sync - _mean) / Share);

@@ -50,11 +50,12 @@ sealed class SnapshotWork(
 
     /// <summary>
     /// Gets a value that indicates whether a snapshot may be taken: the store is idle, and entries were applied since the latest snapshot. While the
-    /// log's size is tolerable, a diverged state must not replace the log from which a restart could rebuild a correct state.
+    /// log's size is tolerable, a diverged state must not replace the log from which a restart could rebuild a correct state, except
+    /// for an erasure.
     /// </summary>
     bool MayTake =>
         _step == SnapshotStep.Idle
-        && (!divergence.IsOwn || growth.HasOutgrown(DivergedLogFactor))
+        && (!divergence.IsOwn || stateMachine.MustPurge || growth.HasOutgrown(DivergedLogFactor))
         && (core.AppliedIndex > _newestIndex || MayReplace)
         && (!stateMachine.DefersSnapshot || growth.HasOutgrown(times: 2))
         && !IsPaused;
@@ -101,6 +102,7 @@ sealed class SnapshotWork(
     {
         growth.Measure(meta);
         core.SnapshotTaken(meta);
+        stateMachine.OnSnapshotDurable();
         RaftLogging.SnapshotTaken(logger, core.Group, meta.Index, meta.SizeBytes + meta.FilesBytes);
         Rest(after: SnapshotStep.Marking);
     }

@@ -11,6 +11,9 @@ interface ILogWriter
     /// </summary>
     void Submit(LogWrite write, Action onDurable);
 
+    /// <summary>Runs <see cref="INodeLog.TryPurge"/> on the writer's thread. It has one caller at a time, and never ends if the log stops.</summary>
+    Task<bool> TryPurgeAsync(IReadOnlySet<GroupId> current) => Task.FromResult(false);
+
     /// <summary>
     /// Gets a task that faults with the error when the log fails and the node must stop. After that, no write is ever reported as durable.
     /// </summary>

@@ -48,6 +48,11 @@ interface INodeLog : IDisposable
     /// </summary>
     IReadOnlyList<GroupId> TakeLaggards() => [];
 
+    /// <summary>Moves all live entries to a new segment, and deletes all other segments, including damaged ones.</summary>
+    /// <param name="current">The groups that may have data. Any other one is about to be deleted, and its entries must not be moved.</param>
+    /// <returns>False if another group has data, or if the disk is full. Nothing was changed.</returns>
+    bool TryPurge(IReadOnlySet<GroupId> current) => false;
+
     /// <summary>Gets the size of the log on disk, for diagnostics. This property is thread-safe.</summary>
     long SizeBytes { get; }
 }

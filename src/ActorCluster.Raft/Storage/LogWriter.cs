@@ -62,6 +62,10 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
     volatile bool _stopping;
     bool _unsealed;
     bool _runHousekeeping;
+    (IReadOnlySet<GroupId> Current, TaskCompletionSource<bool> Result)? _purge;
+
+    /// <summary>The request that the writer's thread has taken.</summary>
+    (IReadOnlySet<GroupId> Current, TaskCompletionSource<bool> Result)? _purging;
     long _batches;
     long _batchesAtLastTick;
 
@@ -155,6 +159,16 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
         }
     }
 
+    public Task<bool> TryPurgeAsync(IReadOnlySet<GroupId> current)
+    {
+        lock (_gate)
+        {
+            _purge = (current, new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously));
+            Monitor.PulseAll(_gate);
+            return _purge.Value.Result.Task;
+        }
+    }
+
     /// <summary>Makes the queued writes durable, seals the log and stops the thread.</summary>
     public void Dispose()
     {
@@ -179,6 +193,7 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
             {
                 if (_taken.Count > 0) WriteTaken();
                 if (keepHouse) RunHousekeeping();
+                Purge();
             }
 
             _log.Seal();
@@ -200,7 +215,7 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
         lock (_gate)
         {
             var hasRested = Rest();
-            while (_queue.Count == 0 && !_runHousekeeping)
+            while (_queue.Count == 0 && !_runHousekeeping && _purge is null)
             {
                 keepHouse = false;
                 if (_stopping) return false;
@@ -210,6 +225,7 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
             if (!hasRested) Gather();
             _batchAt = _time.GetTimestamp();
             (_queue, _taken) = (_taken, _queue);
+            (_purging, _purge) = (_purge, null);
             keepHouse = _runHousekeeping;
             _runHousekeeping = false;
             return true;
@@ -293,6 +309,15 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
         }
 
         _log.Seal();
+    }
+
+    void Purge()
+    {
+        if (_purging is not var (current, result)) return;
+        _purging = null;
+        var isPurged = _log.TryPurge(current);
+        lock (_gate) _unsealed |= isPurged;
+        result.SetResult(isPurged);
     }
 
     void WriteTaken()

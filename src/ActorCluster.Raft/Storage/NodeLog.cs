@@ -186,6 +186,29 @@ sealed class NodeLog : INodeLog
         _segments.Reserve();
     }
 
+    public bool TryPurge(IReadOnlySet<GroupId> current)
+    {
+        Sync();
+        if (_segments.IsShortOfSpace) return false;
+        if (_groups.All.Any(tail => !current.Contains(tail.Group) && (tail.Entries.Count > 0 || tail.Snapshot is not null))) return false;
+        var carried = _old.ChooseAll(out var carriedBytes);
+        if (!_segments.CanReserve(SegmentWriter.HeadBound(_groups.TableBound, carriedBytes))) return false;
+        try
+        {
+            StartSegment(_writer.End.Segment + 1, batchBound: 0, _writer.End.Offset, carried, carriedBytes);
+            (_recordsEnd, _isSealed) = (_writer.End, false);
+            RecordEnd();
+            _segments.DeletePutAside();
+            ReleaseSegments();
+            return true;
+        }
+        catch (Exception e)
+        {
+            _failure = e;
+            throw;
+        }
+    }
+
     public void Dispose()
     {
         _writer.Dispose();
@@ -344,9 +367,13 @@ sealed class NodeLog : INodeLog
         if (!standsAlone && carried.Count > 0 && !_segments.CanReserve(SegmentWriter.HeadBound(tableBytes, carriedBytes) + batchBound))
             (carried, carriedBytes) = ([], 0);
         _old.FindLaggards(carried);
+        StartSegment(sequence, batchBound, previousEnd, carried, carriedBytes);
+    }
 
+    void StartSegment(ulong sequence, long batchBound, long previousEnd, List<GroupTail> carried, long carriedBytes)
+    {
         // Do this before changing anything else, because the disk may be full.
-        var spare = _segments.TakeSpare(Math.Max(_options.SegmentBytes, SegmentWriter.HeadBound(tableBytes, carriedBytes) + batchBound));
+        var spare = _segments.TakeSpare(Math.Max(_options.SegmentBytes, SegmentWriter.HeadBound(_groups.TableBound, carriedBytes) + batchBound));
         try
         {
             _writer.BeginSegment(spare, sequence, previousEnd, _groups.All, carried);

@@ -102,6 +102,7 @@ sealed partial class SnapshotStore : ISnapshotStore
 
         lock (_gate) _newest[group] = (meta.Index, meta.Term);
         if (before is not null && before != path) DeleteFile(before);
+        if (before == path && inFiles is null) DeleteFiles(SnapshotFiles.DirectoryOf(path)); // The rows have moved to memory.
         return saved;
     }
 
@@ -334,6 +335,34 @@ sealed partial class SnapshotStore : ISnapshotStore
             if (!_files.FileExists(snapshot) && !_files.FileExists(snapshot + DamagedExtension))
                 _files.DeleteDirectory(Path.Combine(_directory, name));
         }
+    }
+
+    /// <summary>Destroys the states that are kept for diagnosis. That of a diverged replica is emptied, because its name is the marker.</summary>
+    public void PurgeKeptStates()
+    {
+        foreach (var path in _files.ListFiles(_directory).Select(name => Path.Combine(_directory, name)))
+        {
+            if (path.EndsWith(DivergedExtension, StringComparison.Ordinal))
+            {
+                using var marker = _files.Open(path, FileOpening.ReadWrite);
+                marker.SetLength(0);
+                marker.Sync();
+            }
+            else if (path.EndsWith(DamagedExtension, StringComparison.Ordinal))
+            {
+                // A later snapshot of the same index has taken over the directory.
+                var snapshot = path[..^DamagedExtension.Length];
+                if (!_files.FileExists(snapshot + UnfinishedExtension) && !_files.FileExists(snapshot))
+                    DeleteFiles(SnapshotFiles.DirectoryOf(snapshot));
+                _files.Delete(path);
+            }
+            else if (path.EndsWith(HealedExtension, StringComparison.Ordinal))
+            {
+                _files.Delete(path);
+            }
+        }
+
+        _files.SyncDirectory(_directory);
     }
 
     public void MarkDiverged(GroupId group, SnapshotMeta meta, Action<Stream> write)

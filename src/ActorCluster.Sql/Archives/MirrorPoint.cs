@@ -11,7 +11,7 @@ namespace ActorCluster.Sql.Archives;
 /// A point of an archive, with the turns that belong to it although its records do not show them: those of transactions that had committed, and
 /// that the grain's partition had yet to resolve.
 /// </summary>
-sealed class MirrorPoint(IArchivePlace place, ArchivePoint point)
+sealed class MirrorPoint(IArchivePlace place, ArchivePoint point, ArchivedErasures erasures)
 {
     /// <summary>The locks of each partition, by the last layer of its chain. Every layer has all of them.</summary>
     readonly Dictionary<ArchiveLayer, List<GrainLock>> _locks = [];
@@ -26,16 +26,18 @@ sealed class MirrorPoint(IArchivePlace place, ArchivePoint point)
 
     /// <param name="archive">The archive.</param>
     /// <param name="point">The point.</param>
+    /// <param name="erasures">The later erasures that apply to it.</param>
     /// <param name="known">Another point, which saves reading the partitions that are the same in both, or null.</param>
     /// <param name="ct">Cancels the reads.</param>
-    public static async Task<MirrorPoint> ReadAsync(Archive archive, ArchivePoint point, MirrorPoint? known, CancellationToken ct)
+    public static async Task<MirrorPoint> ReadAsync(
+        Archive archive, ArchivePoint point, ArchivedErasures erasures, MirrorPoint? known, CancellationToken ct)
     {
-        var read = new MirrorPoint(archive.Place, point);
+        var read = new MirrorPoint(archive.Place, point, erasures);
         var transactions = new GrainReader(BackupPoint.Of(archive, new BackupManifest(), point));
         foreach (var chain in point.Chains)
         {
             var last = chain.Layers[^1];
-            var locks = read._locks[last] = known?._locks.GetValueOrDefault(last) ?? await new ChainReader(archive.Place, [last])
+            var locks = read._locks[last] = known?._locks.GetValueOrDefault(last) ?? await read.ReaderOf([last])
                 .ReadAsync([(byte)ArchiveSection.GrainLocks], ct)
                 .SelectMany(record => GrainStates.Parser.ParseFrom(record.Value).Locks)
                 .Where(locked => locked.Turn is not { HasState: false, Effects: null })
@@ -52,7 +54,7 @@ sealed class MirrorPoint(IArchivePlace place, ArchivePoint point)
     public static bool Contains(ArchiveChain chain, string identity) =>
         StableHash.Of(identity) is var hash && chain.FirstHash <= hash && hash <= chain.LastHash;
 
-    public ChainReader ReaderOf(IEnumerable<ArchiveLayer> layers) => new(place, layers);
+    public ChainReader ReaderOf(IEnumerable<ArchiveLayer> layers) => new(place, layers) { Erasures = erasures };
 
     /// <summary>Returns the state of a grain after its committed turn, or null if it does not exist.</summary>
     public async Task<GrainState?> StateAsync(ChainReader chain, GrainName grain, CancellationToken ct)

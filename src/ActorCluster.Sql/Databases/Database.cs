@@ -63,6 +63,12 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
     /// <summary>Creates what the database needs in addition to the mirror's tables, in the current transaction.</summary>
     public virtual Task PrepareAsync(CancellationToken ct) => Task.CompletedTask;
 
+    /// <summary>Returns the last point whose erasures have left the files. A database whose files the mirror cannot rewrite never has work.</summary>
+    public virtual Task<ulong> PurgedPointAsync(CancellationToken ct) => Task.FromResult(ulong.MaxValue);
+
+    /// <summary>Removes deleted rows from the files, outside a transaction. Returns false if a reader prevents that.</summary>
+    public virtual Task<bool> TryPurgeAsync(ulong point, CancellationToken ct) => Task.FromResult(true);
+
     /// <summary>Returns whether a table, a view or an index has a name.</summary>
     public abstract Task<bool> ExistsAsync(string name, CancellationToken ct);
 

@@ -29,6 +29,7 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
 
     FileStream? _lock;
     bool _hasLostFile;
+    ulong _vacuumedPoint;
 
     public override SqlTypes Types { get; } = new("text", "text", "blob", "instr", HasRichTypes: false);
 
@@ -84,6 +85,21 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
         if (SqliteFiles.FindLost(connection, path) is not { } file) return Task.CompletedTask;
         _hasLostFile = true;
         return Task.FromException(new IOException($"{file} was deleted or replaced while the mirror had it open; the mirror opens it again"));
+    }
+
+    public override async Task<ulong> PurgedPointAsync(CancellationToken ct) => await ExistsAsync("mirror_erasures", ct)
+        ? (ulong)(long)(await QueryAsync("SELECT coalesce(max(point), 0) FROM mirror_erasures", [], ct))[0][0]
+        : 0;
+
+    /// <summary>Deleted content stays in free pages, in the gaps of used ones, and in the write-ahead log.</summary>
+    public override async Task<bool> TryPurgeAsync(ulong point, CancellationToken ct)
+    {
+        if (_vacuumedPoint != point) await ExecuteAsync("VACUUM", [], ct);
+        _vacuumedPoint = point;
+        if ((await QueryAsync("PRAGMA wal_checkpoint(TRUNCATE)", [], ct))[0][0] is not 0L) return false;
+        await ExecuteAsync("CREATE TABLE IF NOT EXISTS mirror_erasures (point integer NOT NULL); DELETE FROM mirror_erasures", [], ct);
+        await ExecuteAsync("INSERT INTO mirror_erasures VALUES ($1)", [(long)point], ct);
+        return true;
     }
 
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>

@@ -51,4 +51,9 @@ static partial class MirrorLog
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "The error cannot be stored in the database: {Reason}")]
     public static partial void ErrorNotStored(ILogger logger, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The database's files still hold erased rows, because a query reads them. End it, and keep the mirror running or run it again")]
+    public static partial void NotPurged(ILogger logger);
 }

@@ -1,7 +1,9 @@
 using System.Data.Common;
+using ActorCluster.Calls;
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
+using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Sql.Archives;
 using ActorCluster.Sql.Databases;
 using ActorCluster.Sql.Schema;
@@ -35,6 +37,12 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     /// <summary>The point that the tables hold, if this session has written it.</summary>
     MirrorPoint? _written;
 
+    /// <summary>The erasures that came after the point that is being written. The newest point has none.</summary>
+    ArchivedErasures _erasures = ArchivedErasures.None;
+
+    /// <summary>The last point whose erasures are known to have left the database's files, and the last one for which they could not.</summary>
+    ulong _purged, _unpurged;
+
     public MirrorState State { get; private set; } = null!;
 
     /// <summary>Gets why some views lack their new columns and since when, or null.</summary>
@@ -59,8 +67,9 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     /// <summary>Brings the tables to the last point at or before a time, or to the newest point.</summary>
     /// <param name="at">The time, or null.</param>
     /// <param name="progress">Receives the progress if all rows are written, or null.</param>
+    /// <param name="isLast">Whether no further point follows, so that erasures cannot wait.</param>
     /// <param name="ct">Cancels the transaction.</param>
-    public async Task SynchronizeAsync(DateTimeOffset? at, IProgress<BackupProgress>? progress, CancellationToken ct)
+    public async Task SynchronizeAsync(DateTimeOffset? at, IProgress<BackupProgress>? progress, bool isLast, CancellationToken ct)
     {
         var beganMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         await database.KeepLockAsync(ct);
@@ -73,11 +82,14 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 
         var applied = await _points.FindAsync((ulong)State.Point, State.PointHash, ct);
         var target = at is { } past ? await _points.AtAsync(past, ct) : await _points.NewestAsync(applied, ct);
+        _erasures = at is null ? ArchivedErasures.None : await ArchivedErasures.ReadAsync(archive, target, ct);
         var next = State with
         {
             ClusterId = clusterId,
             Point = (long)target.Number,
-            PointHash = MirrorPoint.HashOf(target),
+
+            // Tables that lack erased rows hold no point of the archive, so the next point replaces them.
+            PointHash = MirrorPoint.HashOf(target) + (_erasures.IsEmpty ? "" : $"-{_erasures.LastPoint}"),
             Settings = formats.Fingerprint,
             PointMs = (long)target.TakenMs,
             CurrentMs = at is null ? beganMs : (long)target.TakenMs,
@@ -92,6 +104,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
         }
         else await MoveAsync(applied, target, next, progress, ct);
         if (_retried is not { } retried || time.GetElapsedTime(retried) >= RetryInterval) await RetryAsync(target, ct);
+        await PurgeAsync(_erasures.IsEmpty ? target.ErasureMark : new ErasureMark { Version = _erasures.LastPoint }, isLast, ct);
         LogNewNotes();
         await CompleteViewsAsync(ct);
     }
@@ -135,9 +148,10 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 
     async Task MoveAsync(ArchivePoint? applied, ArchivePoint target, MirrorState next, IProgress<BackupProgress>? progress, CancellationToken ct)
     {
-        var to = await MirrorPoint.ReadAsync(archive, target, _written, ct);
+        var to = await MirrorPoint.ReadAsync(archive, target, _erasures, _erasures.IsEmpty ? _written : null, ct);
         var whyAll = State.Point == 0 ? "the database is empty"
             : IsConverting ? "the database was written with other settings, or in an earlier format"
+            : !_erasures.IsEmpty ? "later erasures apply to the point"
             : applied is null ? $"the archive no longer has point {State.Point}"
             : applied.Number > target.Number ? "the database has a later point"
             : null;
@@ -145,7 +159,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
         {
             try
             {
-                await WriteAsync(_written ?? await MirrorPoint.ReadAsync(archive, applied!, to, ct), to, next, progress: null, ct);
+                await WriteAsync(_written ?? await MirrorPoint.ReadAsync(archive, applied!, _erasures, to, ct), to, next, progress: null, ct);
                 return;
             }
             catch (BackupException e) when (LayerReader.IsDamage(e))
@@ -165,13 +179,23 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
         MirrorLog.Loaded(logger, next.Point, BackupPoint.Format(target.TakenMs), rows);
     }
 
+    async Task PurgeAsync(ErasureMark? mark, bool isLast, CancellationToken ct)
+    {
+        if (mark is null || mark.Version <= _purged) return;
+        _purged = await database.PurgedPointAsync(ct);
+        if (!(isLast ? mark.Version > _purged : ErasureRules.IsDue(mark, _purged, time.GetUtcNow()))) return;
+        if (await database.TryPurgeAsync(mark.Version, ct) || _unpurged == mark.Version) return;
+        _unpurged = mark.Version;
+        MirrorLog.NotPurged(logger);
+    }
+
     /// <summary>Writes rejected rows again for as long as that helps, because nothing shows when a user has removed their cause.</summary>
     async Task RetryAsync(ArchivePoint target, CancellationToken ct)
     {
         for (var before = long.MaxValue; State.RejectedRows > 0 && State.RejectedRows < before;)
         {
             before = State.RejectedRows;
-            var point = _written ?? await MirrorPoint.ReadAsync(archive, target, known: null, ct);
+            var point = _written ?? await MirrorPoint.ReadAsync(archive, target, _erasures, known: null, ct);
             await CommitAsync(writer => writer.RetryAsync(point, ct), point, State, ct);
         }
 

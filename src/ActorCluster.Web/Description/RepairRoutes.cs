@@ -17,6 +17,7 @@ static class RepairRoutes
     public const string EnumNames = "Shows the enums in a state by name, even if they are stored as numbers.";
 
     const string Change = "It ends the grain's activation and is audited. With tokens, it requires an operator.";
+    const string Erasure = "It is audited, and safe to retry after a failure. With tokens, it requires an operator.";
     const string Version = "The version that the grain must have, or `any`. Version 0 means that nothing is stored.";
     const string AllowUnknown = "Stores properties that the type does not declare, and discards stored data that JSON does not show.";
 
@@ -72,6 +73,11 @@ static class RepairRoutes
             .Post("DeactivateGrain", Run(RepairOperation.Deactivate), signature =>
                 signature((string kind, string identity, [AsParameters] Timed timed) => Returns<RepairResultView>())
                     .Is("Deactivates a grain", Change)),
+
+        new HttpResource(Repairs, _ => AccessRight.Operate, RepairPaths.Erasures)
+            .Post("Erase", (api, request) => api.Repair.EraseAsync(request.Http, request.Caller), signature =>
+                signature(() => Returns<ErasureReceiptView>()).Accepts<ErasureRequestView>("application/json")
+                    .Is("Erases an identity from kinds, workflow types and keyed topics, and returns a receipt", Erasure).Fails(409, 413)),
     ];
 
     static RouteDescription Reminder(string summary) => signature =>

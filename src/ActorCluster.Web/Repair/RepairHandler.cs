@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -9,6 +10,20 @@ namespace ActorCluster.Web.Repair;
 /// <summary>Serves /v1/kinds/{kind}/grains/{identity} and the paths below it.</summary>
 sealed class RepairHandler(RepairOperations repairs, Deadlines deadlines, MemoryShare bodies)
 {
+    /// <summary>A misspelled "dryRun" must not start an erasure.</summary>
+    static readonly JsonSerializerOptions Strict = new(JsonSerializerDefaults.Web)
+    {
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        AllowDuplicateProperties = false,
+    };
+
+    public async ValueTask EraseAsync(HttpContext http, Caller? caller)
+    {
+        var (request, failure) = await ReadErasureAsync(http);
+        (var receipt, failure) = request is null ? (null, failure) : await repairs.EraseAsync(http, caller, request);
+        await (receipt is null ? JsonResponse.WriteAsync(http, failure!) : WriteAsync(http, ErasureReceiptView.Of(receipt)));
+    }
+
     public async ValueTask HandleAsync(HttpContext http, RepairOperation operation, string path, Caller? caller)
     {
         var reply = await ExecuteAsync(http, operation, path, caller);
@@ -36,6 +51,25 @@ sealed class RepairHandler(RepairOperations repairs, Deadlines deadlines, Memory
         finally
         {
             if (request.Replace is { Json.Length: > 0 and var held }) bodies.Give(held);
+        }
+    }
+
+    async Task<(ErasureRequest? Request, Failure? Failure)> ReadErasureAsync(HttpContext http)
+    {
+        if (deadlines.TryRead(http, out var timeout) is { } unclear) return (null, unclear);
+        var (body, unread) = await RequestBody.ReadJsonAsync(http, bodies, deadlines.After(timeout));
+        try
+        {
+            return unread is null ? (JsonSerializer.Deserialize<ErasureRequestView>(body.Span, Strict)?.ToRequest() ?? new(), null) : (null, unread);
+        }
+        catch (JsonException e)
+        {
+            var message = $"the body is invalid at {Printable.Of(e.Path ?? "$")}; expected identity, kinds, workflows, topics, dryRun or now";
+            return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, message));
+        }
+        finally
+        {
+            if (body.Length > 0) bodies.Give(body.Length);
         }
     }
 

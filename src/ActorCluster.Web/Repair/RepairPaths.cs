@@ -17,6 +17,8 @@ static class RepairPaths
     public const string State = Grain + "/state";
     public const string Collection = Grain + "/collections/{name}";
 
+    public const string Erasures = "/v1/erasures";
+
     const int KindSegment = 3, IdentitySegment = 5, NameSegment = 7;
 
     static readonly PathPattern GrainPattern = new(Grain), StatePattern = new(State), CollectionPattern = new(Collection);

@@ -42,7 +42,7 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
         "DELETE /v1/kinds/{kind}/grains/{identity}/reminders/{name}", "POST /v1/kinds/{kind}/grains/{identity}/reminders/{name}/fire",
         "POST /v1/kinds/{kind}/grains/{identity}/deactivate",
         "GET /v1/dead-letters", "GET /v1/dead-letters/{id}", "POST /v1/dead-letters/{id}/retry", "DELETE /v1/dead-letters/{id}",
-        "POST /v1/kinds/{kind}/import",
+        "POST /v1/kinds/{kind}/import", "POST /v1/erasures",
     ];
 
     static readonly string[] GrpcReadsForOperators = ["actorcluster.v1.DeadLetters.List", "actorcluster.v1.DeadLetters.Get"];

@@ -114,11 +114,24 @@ sealed class Archive(IArchivePlace place)
         await RangeAsync(ct) ?? throw new BackupException($"{place} has no restorable point yet");
 
     /// <returns>False if another writer has written a point with this number.</returns>
-    public ValueTask<bool> TryWriteAsync(ArchivePoint point, CancellationToken ct)
+    public ValueTask<bool> TryWriteAsync(ArchivePoint point, CancellationToken ct) => TryWriteAsync(NameOf(PointPrefix, point.Number), point, ct);
+
+    /// <summary>Creates a file that holds one message, unless it exists.</summary>
+    public ValueTask<bool> TryWriteAsync(string name, IMessage message, CancellationToken ct)
     {
-        var block = ArchiveBlocks.Compress(point.ToByteArray());
+        var block = ArchiveBlocks.Compress(message.ToByteArray());
         byte[] content = [.. block, .. BlockHandle.Encode(block)];
-        return place.TryCreateAsync(NameOf(PointPrefix, point.Number), content, ct);
+        return place.TryCreateAsync(name, content, ct);
+    }
+
+    /// <summary>Reads a file that holds one message. <see cref="DamageOf"/> describes the errors.</summary>
+    public async Task<T> ReadAsync<T>(string name, MessageParser<T> parser, CancellationToken ct) where T : IMessage<T>
+    {
+        using var content = new MemoryStream();
+        await using (var file = await place.OpenAsync(name, ct)) await file.CopyToAsync(content, ct);
+        var bytes = content.ToArray();
+        var checksum = BlockHandle.AtEndOf(bytes).Checksum;
+        return parser.ParseFrom(ArchiveBlocks.Decompress(bytes.AsSpan(..^BlockHandle.Bytes), checksum));
     }
 
     /// <summary>Returns a point, or a description of what is wrong with its file.</summary>
@@ -127,11 +140,7 @@ sealed class Archive(IArchivePlace place)
         var name = NameOf(PointPrefix, number);
         try
         {
-            using var content = new MemoryStream();
-            await using (var file = await place.OpenAsync(name, ct)) await file.CopyToAsync(content, ct);
-            var bytes = content.ToArray();
-            var checksum = BlockHandle.AtEndOf(bytes).Checksum;
-            var point = ArchivePoint.Parser.ParseFrom(ArchiveBlocks.Decompress(bytes.AsSpan(..^BlockHandle.Bytes), checksum));
+            var point = await ReadAsync(name, ArchivePoint.Parser, ct);
             return point.Number == number ? (point, null) : (null, $"{name} is corrupt: it contains point {point.Number}");
         }
         catch (Exception e) when (DamageOf(name, e) is { } damage)

@@ -24,11 +24,12 @@ sealed record ArchiveCheckpoint(ulong TakenMs, BackupCheckpoint? Layers, IReadOn
 
     /// <param name="caller">Calls the partitions.</param>
     /// <param name="since">Returns the state of a partition that the archive has, or null to request a base.</param>
+    /// <param name="last">The archive's last point, whose chains say which erasures it has.</param>
     /// <param name="skipsIdle">Whether to capture nothing if no partition has changed.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="BackupException">A partition is unavailable, or no attempt succeeded.</exception>
     public static async Task<ArchiveCheckpoint> TakeAsync(
-        PartitionCaller caller, Func<uint, ArchiveMark?> since, bool skipsIdle, CancellationToken ct)
+        PartitionCaller caller, Func<uint, ArchiveMark?> since, ArchivePoint last, bool skipsIdle, CancellationToken ct)
     {
         var problem = "";
         foreach (var holdMs in HoldsMs)
@@ -52,9 +53,9 @@ sealed record ArchiveCheckpoint(ulong TakenMs, BackupCheckpoint? Layers, IReadOn
             Task<CutReply[]> SendAllAsync(CutStep step) =>
                 Task.WhenAll(partitions.Select(range => SendAsync(caller, leaders[range.Partition], Request(range, step), ct)));
 
-            LinkMessage Request(PartitionRange range, CutStep step) => new()
+            LinkMessage Request(PartitionRange range, CutStep step)
             {
-                CutRequest = new CutRequest
+                var request = new CutRequest
                 {
                     Id = id,
                     Step = step,
@@ -63,8 +64,11 @@ sealed record ArchiveCheckpoint(ulong TakenMs, BackupCheckpoint? Layers, IReadOn
                     LastHash = range.LastHash,
                     Since = since(range.Partition),
                     HoldMs = HoldFor(holdMs, partitions.Count),
-                },
-            };
+                };
+                var earlier = last.Chains.Where(chain => chain.FirstHash <= range.LastHash && range.FirstHash <= chain.LastHash);
+                if (step == CutStep.Capture && earlier.Min(chain => (ulong?)chain.Version) is { } version) request.ErasuresAfter = version;
+                return new LinkMessage { CutRequest = request };
+            }
         }
 
         throw new BackupException(problem);

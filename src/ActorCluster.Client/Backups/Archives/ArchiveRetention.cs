@@ -28,7 +28,8 @@ sealed class ArchiveRetention(Archive archive, string clusterId, TimeSpan retent
         {
             var isExpired = Archive.NumberOf(Archive.DataPrefix, name) <= oldest.Number && !needed.Contains(name);
             var isUnfinishedPoint = Archive.NumberOf(Archive.PointPrefix, name) < oldest.Number;
-            if (isExpired || isUnfinishedPoint) await archive.Place.DeleteAsync(name, ct);
+            var precedesAllPoints = Archive.NumberOf(ArchivedErasures.Prefix, name) <= oldest.Number;
+            if (isExpired || isUnfinishedPoint || precedesAllPoints) await archive.Place.DeleteAsync(name, ct);
         }
 
         return oldest;

@@ -97,7 +97,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
         _isAtPoint &= damaged.Length == 0;
         var renewed = _isAtPoint ? ChainRules.DueForBase(_chains.Chains, ElapsedMs!.Value, retention) : [];
         var cut = await ArchiveCheckpoint.TakeAsync(
-            caller, partition => renewed.Contains(partition) ? null : _chains.Find(partition)?.Mark, skipsIdle: _isAtPoint && !HasNews(), ct);
+            caller, partition => renewed.Contains(partition) ? null : _chains.Find(partition)?.Mark, _last!, skipsIdle: _isAtPoint && !HasNews(), ct);
         if (cut.Layers is { } layers)
         {
             _isAtPoint = false;
@@ -188,7 +188,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             UnchangedUntilMs = RestorableMs,
             ElapsedMs = ElapsedMs!.Value,
             OrderedFrom = cut.TakenMs < _last.TakenMs ? _last.Number + 1 : _last.OrderedFrom,
-            Chains = { cut.Parts.Select(part => _chains.Find(part.Range.Partition)!) },
+            Chains = { cut.Parts.Select(part => new ArchiveChain(_chains.Find(part.Range.Partition)) { Version = part.Reply.Version }) },
             Capability = capability,
             IsVerified = _isVerified,
             WrittenBytes = _chains.WrittenBytes,
@@ -196,6 +196,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             Schemas = { SchemasAfter(_last.Schemas) },
         };
         point.History = ArchiveTimeline.Next(_last.History, point, gap, [.. Versions()], retention);
+        await ArchivedErasures.WriteAsync(archive, _last, point, cut.Parts.SelectMany(part => part.Reply.Erasures), caller.DrawNumber(), ct);
         _mayHaveWritten = true;
         var isWritten = await archive.TryWriteAsync(point, ct);
         _mayHaveWritten = false;

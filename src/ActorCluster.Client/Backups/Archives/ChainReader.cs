@@ -8,6 +8,9 @@ sealed class ChainReader(IArchivePlace place, IEnumerable<ArchiveLayer> layers)
 {
     readonly LayerReader[] _layers = [.. layers.Select(layer => new LayerReader(place.ReadAsync, layer))];
 
+    /// <summary>Gets the erasures that are applied to the records.</summary>
+    public ArchivedErasures Erasures { get; init; } = ArchivedErasures.None;
+
     /// <summary>Returns the existing entries whose keys begin with a prefix, which must not be longer than a dropped one.</summary>
     public IAsyncEnumerable<ArchiveRecord> ReadAsync(byte[] prefix, CancellationToken ct) =>
         MergeAsync(prefix, isWholeKey: false, ct).Where(record => record.Value is not null);
@@ -47,7 +50,7 @@ sealed class ChainReader(IArchivePlace place, IEnumerable<ArchiveLayer> layers)
                 while (drops.TryPeek(out var drop) && !key.AsSpan().StartsWith(drop.Prefix)) drops.Pop();
                 var oldestVisible = drops.Count == 0 ? 0 : drops.Peek().Layer;
                 if (droppingLayer > oldestVisible) drops.Push((key, droppingLayer));
-                if (newestLayer >= oldestVisible) yield return newest with { DropsPrefix = droppingLayer >= 0 };
+                if (newestLayer >= oldestVisible) yield return Erasures.Apply(newest) with { DropsPrefix = droppingLayer >= 0 };
             }
         }
         finally

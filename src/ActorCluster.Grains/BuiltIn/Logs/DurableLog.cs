@@ -29,7 +29,12 @@ abstract class DurableLog<TEntry>(ReplicatedGrain grain, IMessage reminder)
 
     TimeSpan ReminderPeriod => TimeSpan.FromMilliseconds(Math.Min(MaxReminderMs, Retention.Time.TotalMilliseconds / 2));
 
-    public TEntry this[int offset] => _entries[offset];
+    /// <summary>Gets an entry, or replaces it with one of the same size.</summary>
+    public TEntry this[int offset]
+    {
+        get => _entries[offset];
+        protected set => _entries[offset] = value;
+    }
 
     public IEnumerable<TEntry> From(int offset) => _entries.Range(offset, int.MaxValue);
 

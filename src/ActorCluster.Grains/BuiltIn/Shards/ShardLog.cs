@@ -10,6 +10,9 @@ sealed class ShardLog(TopicShardGrain shard) : DurableLog<TopicEvent>(shard, new
 {
     const int IndexDigits = 16;
 
+    /// <summary>So many of the smallest events exceed the bytes that one turn erases.</summary>
+    const int ErasedPerTurn = 1024;
+
     readonly TopicShardGrain _shard = shard;
     readonly DurableDictionary<string, bool> _byKey = new(shard, "by-key");
     readonly TrimmedKeys _trimmed = new(shard);
@@ -56,7 +59,28 @@ sealed class ShardLog(TopicShardGrain shard) : DurableLog<TopicEvent>(shard, new
         var events = wait.Key.Length == 0 ? From(offset) : IndexesOf(wait.Key, FirstIndex + (ulong)offset, NextIndex).Select(At);
         page.Events.Add(Page(events, GrainLimits.TopicBytesPerTurn));
         if (page.Events is [.., var last]) page.NextPosition = last.Position + 1;
+        foreach (var erased in page.Events.Where(e => e.IsErased).ToList()) page.Events.Remove(erased);
         return page;
+    }
+
+    /// <summary>Erases as many events of a key as one turn can. They keep their places, so that no index, position or cursor changes.</summary>
+    public TopicErased Erase(TopicErase erase)
+    {
+        var (result, bytes) = (new TopicErased(), 0);
+        foreach (var index in IndexesOf(erase.Key, Math.Max(erase.From, FirstIndex), NextIndex).Take(ErasedPerTurn).ToList())
+        {
+            result.Next = index + 1;
+            var stored = At(index);
+            if (!stored.IsErased)
+            {
+                result.Events++;
+                if (!erase.DryRun) this[(int)(index - FirstIndex)] = ErasureRules.Erase(stored);
+            }
+
+            if ((bytes += SizeOf(stored)) >= TopicShards.AppendBytes) return result;
+        }
+
+        return new TopicErased { Events = result.Events };
     }
 
     protected override int SizeOf(TopicEvent entry) => TopicShards.SizeOf(entry);

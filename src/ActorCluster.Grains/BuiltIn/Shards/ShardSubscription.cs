@@ -102,6 +102,12 @@ sealed class ShardSubscription(TopicShardGrain shard, TopicCursor cursor)
         else Offer(retry.Key, budget);
     }
 
+    /// <summary>Retries the event that has parked a key, if there is one.</summary>
+    public void Unpark(string key, DispatchBudget budget)
+    {
+        if (_parked.ContainsKey(key)) Resume(new TopicRetry { Key = key }, budget);
+    }
+
     public void RequestRewind(ulong index) => cursor.RewindIndex = cursor.RewindIndex > 0 ? Math.Min(cursor.RewindIndex, index) : index;
 
     public TopicSubscriptionStatus Describe() => new()
@@ -151,7 +157,7 @@ sealed class ShardSubscription(TopicShardGrain shard, TopicCursor cursor)
         var key = _undeployed.Dequeue();
         cursor.KeysToRetry--;
         budget.WrittenBytes += OverheadOf(key);
-        if (_parked.ContainsKey(key)) Resume(new TopicRetry { Key = key }, budget);
+        Unpark(key, budget);
     }
 
     void Offer(string key, DispatchBudget budget)
@@ -169,7 +175,7 @@ sealed class ShardSubscription(TopicShardGrain shard, TopicCursor cursor)
         foreach (var index in _log.IndexesOf(key, state.Index, end))
         {
             var next = _log.At(index);
-            batch.Events.Add(next);
+            if (!next.IsErased) batch.Events.Add(next);
             sent.LastIndex = index;
             sent.Events++;
             sent.Bytes += TopicShards.SizeOf(next);

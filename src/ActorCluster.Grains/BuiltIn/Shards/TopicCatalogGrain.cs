@@ -38,7 +38,7 @@ sealed class TopicCatalogGrain : ReplicatedGrain<TopicCatalog>
     async Task<IMessage> DescribeAsync(TopicDescribe describe, CancellationToken ct)
     {
         if (!State.Shards.TryGetValue(TopicShards.CheckedName(describe.Topic), out var shards))
-            throw new GrainRefusedException($"there is no keyed topic '{describe.Topic}'; a keyed topic exists from its first event on");
+            throw new GrainRefusedException(TopicShards.NoSuchTopic(describe.Topic));
         var total = new TopicStatus { Topic = describe.Topic, Shards = shards };
         foreach (var numbers in Enumerable.Range(0, (int)shards).Chunk(ConcurrentReads))
         {

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Turns;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
@@ -29,6 +30,7 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
         On<TopicRetry>(retry => Operate(retry.Subscription, (subscription, budget) => subscription.Resume(retry, budget)));
         On<TopicRewind>(rewind => Operate(rewind.Subscription, (subscription, _) => subscription.RequestRewind(IndexOf(rewind))));
         On<TopicRemove>(remove => Operate(remove.Subscription, (subscription, _) => Remove(subscription)));
+        On<TopicErase>(Erase);
         OnRead<TopicWait>(ReadAsync);
         OnRead<TopicSourceGet>(get => _sources.Get(get.Name, get.Incarnation, get.AnyIncarnation));
         On<TopicSourceSeek>(Seek);
@@ -60,7 +62,10 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
     {
         var receipt = new OutboxReceipt { Tags = { tag.ToByteString() }, FailsFast = batch.Events.Count > 1 };
         using var turn = LockWork();
-        turn.Effects.Send(tag.Subscription, tag.Key, HandlerKey, batch.ToByteString(), receipt: receipt);
+
+        // A batch of erased events reaches no grain, but its receipt moves the key on.
+        var (type, message) = batch.Events.Count == 0 ? (ErasureRules.VoidType, ByteString.Empty) : (HandlerKey, batch.ToByteString());
+        turn.Effects.Send(tag.Subscription, tag.Key, type, message, receipt: receipt);
     }
 
     internal override void OnCommitted() => Nodes.Report(Identity, Applied);
@@ -152,6 +157,20 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
         {
             if (SubscriptionOf(kind) is { } subscription) operation(subscription, budget);
         });
+    }
+
+    /// <summary>The failure of a parked key may quote an event, so the key continues.</summary>
+    TopicErased Erase(TopicErase erase)
+    {
+        if (Turn.Required.Caller is not null) throw new GrainRefusedException("only an operator can erase events");
+        if (Scope.Level() < Capabilities.Erasures) throw new GrainRefusedException("not all nodes can erase events yet; upgrade all nodes");
+        var erased = Log.Erase(erase);
+        if (erase.DryRun || erased.Next > 0) return erased;
+        Change(budget =>
+        {
+            foreach (var subscription in Subscriptions) subscription.Unpark(erase.Key, budget);
+        });
+        return erased;
     }
 
     void Seek(TopicSourceSeek seek)

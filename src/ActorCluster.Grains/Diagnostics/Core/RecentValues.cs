@@ -19,7 +19,7 @@ sealed class RecentValues<TKey, TValue>(long maxBytes) where TKey : notnull wher
         while (_bytes > maxBytes) Remove(_newestFirst.Last!.Value.Key);
     }
 
-    void Remove(TKey key)
+    public void Remove(TKey key)
     {
         if (!_byKey.Remove(key, out var node)) return;
         _newestFirst.Remove(node);

@@ -163,7 +163,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
                     // The part has one watcher, and the read of an ended leadership can run after that of its successor.
                     if (!led.HasEnded) part.Watch(Forward);
                     part.FindDue(0, 0, new HashSet<TickId>(), out var next);
-                    return (part.Outbox, NextMs: next, part.AreEffectsHeld);
+                    return (Rows: part.CaptureRows(), NextMs: next, part.AreEffectsHeld);
                 },
                 services.Deadlines.After(services.Options.RequestTimeout));
             if (failure is not null)
@@ -172,7 +172,9 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
                 return _ => Begin(context, led);
             }
 
-            PendingMessage[] pending = [.. found.Outbox.Messages]; // They may be on disk.
+            // The messages may be on disk. An idle actor keeps its last message, which must not keep those files open.
+            using var rows = found.Rows;
+            PendingMessage[] pending = [.. new OutboxView(rows).Messages];
             return l =>
             {
                 l.Outbox.Begin(pending);

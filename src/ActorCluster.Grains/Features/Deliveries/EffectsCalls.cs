@@ -34,6 +34,7 @@ sealed class EffectsCalls(EffectsActor.Services services)
     /// <returns>The failure, or null if the first message has taken effect, and the outcome of the others.</returns>
     public async Task<(Failure? Failure, FollowerOutcome Followers)> DeliverAsync(OutboxCommand.Deliver order)
     {
+        if (IsVoid(order)) return await CloseVoidAsync(order);
         var delivery = new DeliveryRequest(order, order.OutwaitsHandler ? HandlerMs : 0);
         var request = new PartitionRequest(order.Message.Message.Identity, Effect.Numbered, _ => delivery.NextAttempt());
         LinkMessage? response = null;
@@ -68,6 +69,18 @@ sealed class EffectsCalls(EffectsActor.Services services)
             GrainMetrics.Of(due.Kind).Reminded(services.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds((long)order.Tick.DueMs));
         return reply.Failure;
     });
+
+    static bool IsVoid(OutboxCommand.Deliver order) => order.Message.Message.MessageType == ErasureRules.VoidType;
+
+    /// <summary>An erased message is settled when its number is closed, or when an earlier attempt has taken effect.</summary>
+    async Task<(Failure? Failure, FollowerOutcome Followers)> CloseVoidAsync(OutboxCommand.Deliver order)
+    {
+        var results = await Task.WhenAll(order.Followers.TakeWhile(IsVoid).Prepend(order)
+            .Select(each => CallChannelAsync(new ChannelRequest { Key = each.Message.Message.Identity, Close = each.Session })));
+        var failures = Array.ConvertAll(results, result => result.Failure ?? result.Reply!.Failure);
+        var closed = failures.TakeWhile(failure => failure is null).Count();
+        return (failures[0], new FollowerOutcome(Math.Max(0, closed - 1), null, MayBeTaken: false));
+    }
 
     /// <summary>An exception that one message causes is that message's failure. Otherwise it would stop one leader after another.</summary>
     static async Task<Failure?> ContainAsync(Func<Task<Failure?>> call)

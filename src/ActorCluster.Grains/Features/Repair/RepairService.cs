@@ -31,10 +31,11 @@ sealed class RepairService
     readonly RequestDispatcher _dispatcher;
     readonly StateConversions _conversions;
     readonly GrainInspector _inspector;
+    readonly ErasureService _erasures;
 
     public RepairService(
         NodeContext node, KindHosts hosts, IGrainLocks locks, StateConversions conversions, GrainInspector inspector, ActivationControl activations,
-        Action<AuditEntry> audit)
+        ErasureService erasures, Action<AuditEntry> audit)
     {
         _node = node;
         _hosts = hosts;
@@ -44,6 +45,7 @@ sealed class RepairService
         _dispatcher = new RequestDispatcher(node.State, node.Deadlines);
         _conversions = conversions;
         _inspector = inspector;
+        _erasures = erasures;
     }
 
     public void Serve(LinkHandlers handlers)
@@ -60,12 +62,15 @@ sealed class RepairService
     }
 
     static Failure? Check(RepairRequest request) => RepairRules.Check(request)
-        ?? (GrainAddress.CheckKind(request.Kind) is { } wrong ? Failures.NotExecuted(ErrorCode.InvalidArgument, wrong) : null)
+        ?? (request.Erase is null && GrainAddress.CheckKind(request.Kind) is { } wrong
+            ? Failures.NotExecuted(ErrorCode.InvalidArgument, wrong)
+            : null)
         ?? (request.Session is { } session ? RequestValidation.CheckCaller(session) ?? RequestValidation.CheckCall(session) : null);
 
     async ValueTask<RepairReply> ExecuteAsync(LinkPeer from, RepairRequest request)
     {
         if (Check(request) is { } invalid) return Fail(invalid);
+        if (request.Erase is { Action: EraseAction.CheckNode } check) return new() { Findings = _erasures.CheckNode(request.Identity, check) };
         var scope = request.Scope;
         var admission = _dispatcher.Admit(scope is null ? RequestTarget.OfKey(request.Identity) : RequestTarget.OfId(scope.Partition));
         if (admission.IsRejected) return Fail(admission.Failure);
@@ -75,6 +80,8 @@ sealed class RepairService
             return Fail(Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {scope.Partition} does not own all hashes of the request"));
         var deadline = _dispatcher.Deadline(_node.Options.RequestTimeout);
         if (RepairRules.IsRead(request)) return await _inspector.ReadAsync(admission.Replica, request, deadline);
+        if (request.Erase is not null)
+            return await _erasures.ExecuteAsync(admission.Replica, request, what => Audit(from, request, what, failure: null), deadline);
         if (request.KeepVersion is not null) return await KeepVersionAsync(from, admission.Replica, request, deadline);
 
         var reply = await ChangeAsync(admission.Replica, request, deadline);

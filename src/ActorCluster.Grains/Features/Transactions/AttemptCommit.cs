@@ -11,7 +11,11 @@ using Google.Protobuf;
 namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>The request that a transaction executes. The partition of its key stores its reply together with the decision.</summary>
-sealed record CommitAnchor(string Key, SessionRef? Session, ulong Hash);
+sealed record CommitAnchor(string Key, SessionRef? Session, ulong Hash)
+{
+    /// <summary>Gets the <see cref="CommandReply.Subject"/> of the stored reply, or 0.</summary>
+    public ulong Subject { get; init; }
+}
 
 /// <summary>How an attempt ended.</summary>
 /// <param name="Failure">Why it is not known to have succeeded, or null.</param>
@@ -133,9 +137,9 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         return failure.Outcome == OutcomeKind.Unknown ? new AttemptEnd(failure) { IsInDoubt = true } : AttemptEnd.Rejected(failure);
     }
 
-    static CommitPoint CommitPointOf(TransactionShare[] others, CommitReply[] prepared, ByteString reply)
+    CommitPoint CommitPointOf(TransactionShare[] others, CommitReply[] prepared, ByteString reply)
     {
-        var commit = new CommitPoint { Reply = reply };
+        var commit = new CommitPoint { Reply = reply, Subject = anchor.Subject };
         foreach (var share in prepared) commit.EarliestMs = Math.Max(commit.EarliestMs, share.ClockMs);
         foreach (var share in others)
         {

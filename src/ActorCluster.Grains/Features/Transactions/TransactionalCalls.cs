@@ -38,7 +38,8 @@ sealed class TransactionalCalls(NodeTransactions node, GrainKinds kinds, KindHos
         if (call.Session is { Nested: { } nested } session && node.Context.Capability >= Capabilities.ContinuedRuns)
             session.Nested = new NestedRequest(nested) { WritesFurther = true };
         var hash = RequestReader.HashOf(request.Kind, request.Identity, call);
-        var running = new Running(request, new CommitAnchor(request.Identity, call.Session, hash));
+        var subject = node.Context.Capability >= Capabilities.Erasures ? ErasureRules.SubjectOf(request.Kind, request.Identity) : 0;
+        var running = new Running(request, new CommitAnchor(request.Identity, call.Session, hash) { Subject = subject });
         if (CallKey.Of(call) is null) return await RetryAsync(running, isRemote).ConfigureAwait(false);
         var key = KeyOf(request);
         var original = _running.GetOrAdd(key, running);

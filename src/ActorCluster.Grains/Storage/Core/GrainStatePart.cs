@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorCluster.Calls;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -104,6 +105,7 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
     {
         if (command.Fences is { } fences) return Apply(fences);
         if (command.KeepVersion is { } keep) return Apply(command.Kind, keep);
+        if (command.Erase is { } erase) return Apply(command.Identity, erase, context);
         if (command.Index is { } step) return _store.Indexes.Apply(step);
         if (command.Expiry is { } expiry) return ExpiryRules.Apply(this, command.Kind, expiry, context);
         if (command.Progress is { } progress) return new ProgressApplier(_store, _range, _watch).Apply(progress, context);
@@ -127,6 +129,7 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
         {
             Found = known,
             Version = version,
+            Subject = command.NamesReply ? ErasureRules.SubjectOf(command.Kind, command.Identity) : 0,
             PartReply = new StoredGrainReply { ReplyType = command.ReplyType, Reply = command.Reply }.Serialize(),
         };
 
@@ -278,6 +281,14 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
         return new CommandReply();
     }
 
+    CommandReply Apply(string identity, EraseCommand command, in ApplyContext context)
+    {
+        if (EraseCommands.Apply(_store, identity, command, context) is { } failure) return new CommandReply { Failure = failure };
+        Publish();
+        if (command.Voided.Count + command.Orphaned.Count > 0) _watch?.Invoke(new EffectsApplied([], ulong.MaxValue) { HasReplacedMessages = true });
+        return new CommandReply { Version = context.Index };
+    }
+
     /// <returns>A reply that says whether a prepared turn may still store a later version.</returns>
     CommandReply Apply(string kind, KeepVersion keep)
     {
@@ -362,6 +373,11 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
         Publish();
         return hasMore;
     }
+
+    ErasureMark? IArchivedPart.ErasureMark => _store.Erasures.Mark;
+
+    IEnumerable<ErasureRecord> IArchivedPart.ErasuresAfter(ulong version) =>
+        _store.Erasures.Mark?.Version > version ? ErasureLog.After(_store.Rows, version) : [];
 
     void IArchivedPart.Track(ChangeJournal journal) => _store = new GrainStore(new JournaledRows(_store.Rows, journal, GrainRecords.SectionOf));
 

@@ -24,6 +24,8 @@ sealed class GrainStore(IRowStore rows)
 
     public KeptVersions KeptVersions { get; } = new(rows);
 
+    public ErasureLog Erasures { get; } = new(rows);
+
     /// <summary>Returns the rows with all current locks, for a snapshot or a split.</summary>
     public IRowStore WithLocks()
     {

@@ -310,7 +310,9 @@ sealed class GrainTurns
         if (reverted is not null && RequestValidation.CheckValue("state", reverted.Length) is { } grown) return TurnResult.Of(grown);
 
         // An index describes what is stored, which may be less than the turn has written.
-        var indexed = reverted is null ? state : _grain.Options.Read(new(reverted, Epoch.None, 1) { StateVersion = KeptVersion!.Value }, _grain).State;
+        var indexed = reverted is null
+            ? state
+            : _grain.Options.Read(new(reverted, Epoch.None, 1) { StateVersion = KeptVersion!.Value }, _grain).State;
         return reply with
         {
             NewState = storesState ? state : null,

@@ -1,4 +1,5 @@
 using ActorCluster.Keyspace.Rows;
+using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
 
 namespace ActorCluster.Keyspace;
@@ -13,6 +14,8 @@ sealed partial class PartitionStateMachine
     RowUpkeep _runningUpkeep;
     long _liveRowBytes;
     long _wastedBytes;
+    ulong _purgingVersion;
+    ulong _purgedVersion;
 
     /// <summary>Gets the uncompressed size of the state if part of it is in files; otherwise, 0. Any thread may read it.</summary>
     internal long BytesWithFiles => Volatile.Read(ref _liveRowBytes) is > 0 and var live ? live + Math.Max(0, Bytes - RecentBytes) : 0;
@@ -25,6 +28,17 @@ sealed partial class PartitionStateMachine
 
     /// <summary>Gets whether a snapshot may have files. Those must not hold the leftovers of a split by release 0.6.0 or earlier.</summary>
     internal bool MayKeepFiles => !HasLeftovers || _splits.SharesFiles;
+
+    /// <inheritdoc cref="IArchivedPart.ErasureMark"/>
+    internal ErasureMark? ErasureMark => _parts.OfType<IArchivedPart>().Select(part => part.ErasureMark).FirstOrDefault(mark => mark is not null);
+
+    /// <summary>Gets whether a snapshot would hold nothing but this partition's live data. Any thread may read it.</summary>
+    internal bool MayPurge => !HasLeftovers && !HasGarbage && Carried is null && !Place.HasEnded;
+
+    /// <summary>Gets the version of the last durable snapshot with <see cref="RowUpkeep.Purge"/>, or 0. Any thread may read it.</summary>
+    internal ulong PurgedVersion => Volatile.Read(ref _purgedVersion);
+
+    bool IStateMachine.MustPurge => ((RowUpkeep)Volatile.Read(ref _requestedUpkeep)).HasFlag(RowUpkeep.Purge);
 
     bool IStateMachine.NeedsSnapshot => HasUpkeep && MayKeepFiles;
 
@@ -40,9 +54,16 @@ sealed partial class PartitionStateMachine
     void BeginUpkeep()
     {
         _runningUpkeep = MayKeepFiles ? (RowUpkeep)Volatile.Read(ref _requestedUpkeep) : RowUpkeep.None;
-        Store.Rows?.Plan(_runningUpkeep);
-        foreach (var part in _parts) part.Rows?.Plan(_runningUpkeep);
+        if (!MayPurge) _runningUpkeep &= ~RowUpkeep.Purge;
+        _purgingVersion = _runningUpkeep.HasFlag(RowUpkeep.Purge) ? Version : 0;
+
+        // Keys and tables are not erased, and may be much larger.
+        var usual = _runningUpkeep & ~RowUpkeep.Purge;
+        Store.Rows?.Plan(usual);
+        foreach (var part in _parts) part.Rows?.Plan(part is IArchivedPart { ErasureMark: not null } ? _runningUpkeep : usual);
     }
+
+    void IStateMachine.OnSnapshotDurable() => Volatile.Write(ref _purgedVersion, Math.Max(_purgedVersion, _purgingVersion));
 
     void EndUpkeep() => Interlocked.And(ref _requestedUpkeep, ~(int)_runningUpkeep);
 

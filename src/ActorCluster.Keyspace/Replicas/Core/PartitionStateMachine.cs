@@ -174,6 +174,10 @@ sealed partial class PartitionStateMachine : IStateMachine, ISizedState, IDispos
     /// <summary>Captures the changes after an index, or the whole state if there is no index or the changes are not known.</summary>
     internal CapturedLayer CaptureLayer(ulong? since) => new(this, _parts.OfType<IArchivedPart>(), Journal?.Since(since));
 
+    /// <summary>Returns the erasures of this partition's identities that have a higher version.</summary>
+    internal IEnumerable<ErasureRecord> ErasuresAfter(ulong version) =>
+        _parts.OfType<IArchivedPart>().SelectMany(part => part.ErasuresAfter(version)).Where(record => Place.Range.Contains(record.Hash));
+
     void TrackKeys()
     {
         if (Journal is not { } journal) return;
@@ -366,6 +370,7 @@ sealed partial class PartitionStateMachine : IStateMachine, ISizedState, IDispos
         if (command.Calls.Count > 0) return ApplyBatch(command);
         if (History.Begin(command, TimeMs) is { } known) return known;
         var reply = Execute(command);
+        if (command.ErasesReplies is { } grains && reply.Failure is null) reply.Number = EraseReplies(grains, isDryRun: false);
         History.End(command, reply, Version);
         return reply;
     }
@@ -375,6 +380,9 @@ sealed partial class PartitionStateMachine : IStateMachine, ISizedState, IDispos
     /// modify the state.
     /// </summary>
     public CommandReply? Look(SessionRef session, ulong requestHash) => History.Look(session, requestHash);
+
+    /// <summary>Counts the stored replies of some grains. Only a dry run may be called outside an entry.</summary>
+    internal int EraseReplies(ErasedReplies grains, bool isDryRun) => new ReplyErasure(grains, isDryRun).Apply(_sessions, _answered, _nested);
 
     CallHistory History => new(_sessions, _answered, _nested);
 

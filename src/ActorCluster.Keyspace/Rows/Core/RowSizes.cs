@@ -20,4 +20,7 @@ enum RowUpkeep
 
     /// <summary>Replaces the files with new ones that hold only live rows, if they are <see cref="RowSizes.IsWasteful"/>.</summary>
     Rewrite = 2,
+
+    /// <summary>Replaces the files in any case, because they hold erased rows. The snapshot fails if that is not possible.</summary>
+    Purge = 4,
 }

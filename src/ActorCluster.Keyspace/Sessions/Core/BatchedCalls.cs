@@ -24,6 +24,7 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, N
         foreach (var call in command.Calls.Where(call => call.HasPartReply))
         {
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
+            reply.Subject = executed.Subject;
             if (IsNumbered(call)) sessions.Store(call.Session, reply, call.RequestHash);
             if (CallHistory.KeyOf(call.Session) is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
             nested.Store(call.Session, reply);

@@ -66,15 +66,27 @@ sealed class IdempotencyTable
     {
         if (RequestOf(id, principal) is { } known)
         {
-            // A snapshot may still refer to the stored object.
-            var replacement = new AnsweredRequest(known) { Reply = reply };
-            _answered.Set(known.Id, replacement, out _);
-            Bytes += Cost(replacement) - Cost(known);
+            Replace(known, reply);
             return;
         }
 
         id = FreeIdOf(id, principal);
         Store(new() { Id = id, Index = reply.Version, TimeMs = NowMs, RequestHash = requestHash, Reply = reply, Principal = principal });
+    }
+
+    /// <summary>Replaces the replies for which a function, which also gets their IDs, returns another one.</summary>
+    internal void ReplaceReplies(Func<string, CommandReply, CommandReply?> replace)
+    {
+        foreach (var (id, known) in _answered.Capture().Entries())
+            if (known.Reply is { } reply && replace(id, reply) is { } replacement) Replace(known, replacement);
+    }
+
+    void Replace(AnsweredRequest known, CommandReply reply)
+    {
+        // A snapshot may still refer to the stored object.
+        var replacement = new AnsweredRequest(known) { Reply = reply };
+        _answered.Set(known.Id, replacement, out _);
+        Bytes += Cost(replacement) - Cost(known);
     }
 
     AnsweredRequest? RequestOf(string id, ulong principal)

@@ -94,6 +94,7 @@ sealed class NestedRecords
     {
         if (FindRead(request) is not { } read) return null;
         var report = new NestedReport { WasReplayed = true, EarlierMethods = { MethodsOfOtherRuns(request) } };
+        if (read.ReplyType == ErasureRules.VoidType) return new GrainReply { Failure = ErasureRules.ErasedReply(), Nested = report };
         return new GrainReply { MessageType = read.ReplyType, Message = read.Reply, WroteNothing = true, Nested = report };
     }
 
@@ -157,6 +158,18 @@ sealed class NestedRecords
         }
 
         while (_evicted.Bytes > capacity / 2) Volatile.Write(ref _forgottenMs, Math.Max(_forgottenMs, _evicted.RemoveOldest().StoredMs));
+    }
+
+    /// <summary>Replaces the records of some targets, if a function returns another one.</summary>
+    public void ReplaceRecords(IReadOnlySet<ulong> targets, Func<NestedRecord, NestedRecord?> replace)
+    {
+        foreach (var record in _oldest)
+        {
+            if (!targets.Contains(record.Target) || replace(record.Parse()) is not { } replacement) continue;
+            _recordBytes -= record.Bytes;
+            record.Replace(replacement);
+            _recordBytes += record.Bytes;
+        }
     }
 
     /// <summary>Returns whether <see cref="Renew"/> would change something.</summary>

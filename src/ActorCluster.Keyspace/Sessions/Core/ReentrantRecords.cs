@@ -24,6 +24,7 @@ readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answere
         foreach (var call in command.Calls)
         {
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
+            reply.Subject = executed.Subject;
             if (call.Session.IdempotencyKey is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
             else sessions.Replace(call.Session, reply, call.RequestHash, timeMs);
             nested.Store(call.Session, reply);

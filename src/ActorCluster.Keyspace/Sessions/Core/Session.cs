@@ -120,6 +120,10 @@ sealed class Session
         if (TryGet(sequence, out _, out _)) Clear(ref _slots[IndexOf(sequence)]);
     }
 
+    /// <summary>Returns the stored replies, in no particular order.</summary>
+    internal IEnumerable<(ulong Sequence, CommandReply Reply, ulong RequestHash)> Replies =>
+        _slots.Where(slot => slot.Reply is not null).Select(slot => (slot.Sequence, slot.Reply!, slot.RequestHash));
+
     internal SessionState Save()
     {
         var state = new SessionState

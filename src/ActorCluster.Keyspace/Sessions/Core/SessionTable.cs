@@ -200,6 +200,23 @@ sealed class SessionTable
         Store(reference, reply, requestHash);
     }
 
+    /// <summary>Replaces the stored replies for which a function returns another one. The order of the sessions stays.</summary>
+    internal void ReplaceReplies(Func<CommandReply, CommandReply?> replace)
+    {
+        for (var place = _ring.Next; place != _ring; place = place.Next)
+        {
+            foreach (var (sequence, reply, hash) in place.Session.StoredReplies == 0 ? [] : place.Session.Replies.ToArray())
+            {
+                if (replace(reply) is not { } replacement) continue;
+                var session = place.Session = place.Session.Edit == _edit ? place.Session : place.Session.Copy(_edit);
+                ReplyBytes -= session.StoredBytes;
+                session.Remove(sequence);
+                session.Store(sequence, replacement, hash);
+                ReplyBytes += session.StoredBytes;
+            }
+        }
+    }
+
     /// <summary>Ends those of the listed sessions that have been idle for as long as the entry specifies.</summary>
     public void Expire(ExpireSessions request, ulong timeMs)
     {

@@ -59,6 +59,9 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
 
     public void Replace(CommandReply final) => _content = Serialize(Parse().Request, final);
 
+    /// <summary>Replaces the content with one that has the same requests.</summary>
+    public void Replace(NestedRecord record) => _content = Serialize(record.Request, record.Reply);
+
     public void Renew()
     {
         var record = Parse();

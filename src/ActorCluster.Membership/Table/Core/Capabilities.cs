@@ -45,6 +45,9 @@ static class Capabilities
     /// <summary>The level from which a partition can keep the states of a kind in an earlier version.</summary>
     internal const uint KeptStateVersions = 11;
 
+    /// <summary>The level from which an identity can be erased, and a stored reply names its grain.</summary>
+    internal const uint Erasures = 11;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

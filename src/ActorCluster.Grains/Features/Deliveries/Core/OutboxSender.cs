@@ -71,9 +71,10 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     }
 
     /// <summary>Takes the changes that an applied entry made to the outbox.</summary>
-    /// <returns>False if an entry of an earlier sender renumbered messages. This sender is then out of date and must be replaced.</returns>
+    /// <returns>False if an erasure or an earlier sender has changed messages. This sender is then out of date and must be replaced.</returns>
     public bool TryApply(EffectsApplied applied)
     {
+        if (applied.HasReplacedMessages) return false;
         foreach (var messages in applied.Renumbered.GroupBy(GrainPair.Of))
         {
             if (CommittingLineOf(messages.First()) is not { Plan: LinePlan.Renumber } line) return false;

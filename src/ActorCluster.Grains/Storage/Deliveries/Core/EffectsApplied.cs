@@ -17,5 +17,8 @@ sealed record EffectsApplied(IReadOnlyList<PendingMessage> Sent, ulong EarliestD
     /// <summary>Gets the new dead letters, each with whether its sender gets an <see cref="Undelivered"/> message.</summary>
     public IReadOnlyList<(DeadLetter Letter, bool IsSenderNotified)> DeadLetters { get; init; } = [];
 
+    /// <summary>Gets whether an erasure has changed pending messages, so that the leader must read them again.</summary>
+    public bool HasReplacedMessages { get; init; }
+
     public bool IsEmpty => Sent.Count == 0 && EarliestDueMs == ulong.MaxValue && AreHeld is null && Kept.Count == 0 && DeadLetters.Count == 0;
 }

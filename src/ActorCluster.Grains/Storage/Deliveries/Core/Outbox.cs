@@ -49,6 +49,9 @@ sealed class Outbox(IRowStore rows)
         Put(pending);
     }
 
+    /// <summary>Replaces the content of a pending message, which keeps its number.</summary>
+    public void Replace(PendingMessage pending, OutgoingMessage message) => Put(new PendingMessage(pending) { Message = message });
+
     /// <summary>Returns all messages between some pairs of grains, in the order of their delivery. It reads the whole outbox.</summary>
     public IReadOnlyList<PendingMessage> Of(IReadOnlySet<GrainPair> pairs) =>
     [

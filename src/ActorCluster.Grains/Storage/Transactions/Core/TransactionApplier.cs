@@ -89,7 +89,8 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
             grains.WriteTurn(locked.Turn, context);
         }
 
-        return new CommandReply { Version = context.Index, Number = (long)commitMs, PartReply = command.Commit.Reply };
+        var point = command.Commit;
+        return new CommandReply { Version = context.Index, Number = (long)commitMs, PartReply = point.Reply, Subject = point.Subject };
     }
 
     CommandReply Resolve(Resolutions resolutions, in ApplyContext context)

@@ -1,0 +1,162 @@
+using System.Globalization;
+using ActorCluster.Calls;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Backup;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+
+namespace ActorCluster.Client.Backups;
+
+/// <summary>
+/// The erasures that came after a point, which every reader of that point applies. They have files of their own, so that a point never depends on
+/// the data of a later one. An instance is immutable.
+/// </summary>
+sealed class ArchivedErasures
+{
+    public const string Prefix = "erasures-";
+
+    readonly HashSet<ulong> _hashes = [];
+    readonly HashSet<ByteString> _digests = [];
+
+    ArchivedErasures()
+    {
+    }
+
+    public static ArchivedErasures None { get; } = new();
+
+    /// <summary>Gets the number of the last point that has brought one of the erasures, or 0 if there is none.</summary>
+    public ulong LastPoint { get; private set; }
+
+    public bool IsEmpty => LastPoint == 0;
+
+    /// <summary>Writes the erasures that the last point lacks, and gives the next point its mark. That point must be written afterward.</summary>
+    public static async Task WriteAsync(
+        Archive archive, ArchivePoint last, ArchivePoint next, IEnumerable<ErasureRecord> captured, ulong random, CancellationToken ct)
+    {
+        var file = new ArchiveErasures { Records = { captured.Where(record => Follows(record, last)) } };
+        next.ErasureMark = last.ErasureMark;
+        if (file.Records.Count == 0) return;
+        next.ErasureMark = ErasureRules.After(last.ErasureMark, next.Number, next.TakenMs, file.Records.Min(record => record.DelayMs));
+        var name = string.Create(CultureInfo.InvariantCulture, $"{Archive.NameOf(Prefix, next.Number)}-{random:x16}");
+        if (!await archive.TryWriteAsync(name, file, ct)) throw new BackupException($"another node has written {name} to {archive.Place}");
+    }
+
+    /// <exception cref="BackupException">A file is corrupt.</exception>
+    public static async Task<ArchivedErasures> ReadAsync(Archive archive, ArchivePoint point, CancellationToken ct)
+    {
+        var erasures = new ArchivedErasures();
+        await foreach (var name in archive.Place.ListAsync(Prefix, ct))
+        {
+            // A name with a dot is that of an unfinished file. A failed round can leave a file whose point is written later.
+            if (Archive.NumberOf(Prefix, name) is not { } number || number <= point.Number || name.Contains('.', StringComparison.Ordinal)) continue;
+            try
+            {
+                foreach (var record in (await archive.ReadAsync(name, ArchiveErasures.Parser, ct)).Records.Where(record => Follows(record, point)))
+                {
+                    erasures._hashes.Add(record.Hash);
+                    erasures._digests.UnionWith(record.Digests);
+                    erasures.LastPoint = Math.Max(erasures.LastPoint, number);
+                }
+            }
+            catch (Exception e) when (Archive.DamageOf(name, e) is { } damage)
+            {
+                throw new BackupException($"{damage}; to use this point without those erasures, delete that file, and erase again afterward", e);
+            }
+        }
+
+        return erasures;
+    }
+
+    /// <summary>Returns a record without its erased data. If nothing remains, it is a deletion.</summary>
+    public ArchiveRecord Apply(ArchiveRecord record)
+    {
+        if (IsEmpty || record.Value is null || record.Section is < ArchiveSection.Grains or > ArchiveSection.GrainLocks) return record;
+        return record with { Value = Apply(record.Value) is { IsEmpty: false } rest ? rest : null };
+    }
+
+    /// <summary>Removes the erased data from a piece. The boundaries of the pieces stay, because a resumed restore depends on them.</summary>
+    public PartitionSnapshot Apply(PartitionSnapshot piece)
+    {
+        foreach (var part in piece.Parts.Where(part => !IsEmpty && part.Part == Restore.GrainsPart)) part.State = Apply(part.State);
+        return piece;
+    }
+
+    static bool Follows(ErasureRecord record, ArchivePoint point) =>
+        point.Chains.Any(chain => chain.FirstHash <= record.Hash && record.Hash <= chain.LastHash && chain.Version < record.Version);
+
+    /// <summary>Returns the name under which a shard's events are erased.</summary>
+    static string TopicOf(string shard) => TopicShards.HandlerOf(shard.Split('/')[0]);
+
+    static void Remove<T>(RepeatedField<T> items, Func<T, bool> isErased)
+    {
+        for (var i = items.Count - 1; i >= 0; i--)
+            if (isErased(items[i])) items.RemoveAt(i);
+    }
+
+    static T? TryParse<T>(MessageParser<T> parser, ByteString value) where T : class, IMessage<T>
+    {
+        try
+        {
+            return parser.ParseFrom(value);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    bool IsErased(string name, string identity) =>
+        _hashes.Contains(StableHash.Of(identity)) && _digests.Contains(ErasureRules.DigestOf(name, identity));
+
+    ByteString Apply(ByteString chunk)
+    {
+        var states = GrainStates.Parser.ParseFrom(chunk);
+        Remove(states.Grains, grain => IsErased(grain.Kind, grain.Identity));
+        Remove(states.Collections, owner => IsErased(owner.Kind, owner.Identity));
+        Remove(states.DeadLetters, letter => ErasureRules.IsOf(letter, IsErased));
+        Remove(states.Locks, locked => IsErased(locked.Turn.Kind, locked.Turn.Identity));
+        foreach (var topic in states.Grains.Where(grain => grain.Kind == GrainTopics.Kind)) topic.State = WithoutSubscribers(topic.State);
+        foreach (var shard in states.Collections.Where(owner => owner.Kind == TopicShards.Kind))
+            foreach (var row in shard.Rows) row.Value = WithoutEvents(TopicOf(shard.Identity), row.Value);
+        foreach (var effects in states.Locks.Select(locked => locked.Turn.Effects).OfType<TurnEffects>())
+            Remove(effects.Messages, message => IsErased(message.Kind, message.Identity));
+        foreach (var pending in states.Channels.SelectMany(channel => channel.Pending)) pending.Message = MessageOf(pending);
+        return states.ToByteString();
+    }
+
+    /// <summary>What an erased grain had sent is still delivered, unless it would subscribe the grain or publish its events again.</summary>
+    OutgoingMessage MessageOf(PendingMessage pending)
+    {
+        var (message, isOrphan) = (pending.Message, IsErased(pending.Sender.Kind, pending.Sender.Identity));
+        if (isOrphan) message = ErasureRules.OrphanOf(message);
+        if (ErasureRules.IsFor(pending, IsErased) || (isOrphan && message.MessageType == TopicSubscribe.Descriptor.FullName))
+            return ErasureRules.VoidOf(message);
+        if (message.Kind != TopicShards.Kind || message.MessageType != TopicAppend.Descriptor.FullName) return message;
+        var (append, topic) = (TopicAppend.Parser.ParseFrom(message.Message), TopicOf(message.Identity));
+        for (var i = 0; i < append.Events.Count; i++)
+            if (IsErased(topic, append.Events[i].Key)) append.Events[i] = ErasureRules.Erase(append.Events[i]);
+        return new OutgoingMessage(message) { Message = append.ToByteString() };
+    }
+
+    ByteString WithoutSubscribers(ByteString bytes)
+    {
+        var topic = TopicState.Parser.ParseFrom(bytes);
+        topic.SentSubscribers -= (uint)topic.Subscribers.Take((int)topic.SentSubscribers).Count(HasEnded);
+        Remove(topic.Subscribers, HasEnded);
+        return topic.ToByteString();
+
+        bool HasEnded(TopicSubscriber subscriber) => IsErased(subscriber.Grain.Kind, subscriber.Grain.Identity);
+    }
+
+    /// <summary>A row does not name its collection. Of a shard's values, only events and parked keys have a key in these fields.</summary>
+    ByteString WithoutEvents(string topic, ByteString value)
+    {
+        if (TryParse(TopicEvent.Parser, value) is { Position: > 0, MessageType.Length: > 0 } stored && IsErased(topic, stored.Key))
+            return ErasureRules.Erase(stored).ToByteString();
+        return TryParse(TopicParkedKey.Parser, value) is { Subscription.Length: > 0, Position: > 0 } parked && IsErased(topic, parked.Key)
+            ? new TopicParkedKey(parked) { Failure = "the event has been erased" }.ToByteString()
+            : value;
+    }
+}

@@ -1,0 +1,162 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Keyspace;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Links;
+using ActorCluster.Protocol.Membership;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.Features.Repair;
+
+/// <summary>Executes the steps of erasures for the partitions that this node leads. This class is thread-safe.</summary>
+sealed class ErasureService(NodeContext node, KindHosts hosts, ActivationControl activations, TimeSpan backupRetention)
+{
+    /// <summary>A member that does not respond within this time is reported as pending.</summary>
+    static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(1);
+
+    /// <param name="replica">The leader's replica.</param>
+    /// <param name="request">A valid request with a scope.</param>
+    /// <param name="audit">Adds a text to the audit log.</param>
+    /// <param name="deadline">Ends the waits.</param>
+    public async ValueTask<RepairReply> ExecuteAsync(
+        PartitionReplica replica, RepairRequest request, Action<string> audit, CancellationToken deadline)
+    {
+        var (identity, step) = (request.Identity, request.Erase);
+        if (node.State.TooNew(Capabilities.Erasures, "an erasure") is { } tooNew) return Fail(tooNew);
+        if (step.Kinds.Select(GrainAddress.CheckKind).FirstOrDefault(wrong => wrong is not null) is { } invalid)
+            return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, invalid));
+        if (step.Action == EraseAction.Check) return new RepairReply { Findings = await CheckAsync(request, deadline) };
+        var scope = new HashRange(request.Scope.FirstHash, request.Scope.LastHash);
+        if (step.Action == EraseAction.Seal) return await SealAsync(replica, request, scope, audit, deadline);
+        if (step.Action == EraseAction.Delete && !scope.Contains(identity))
+            return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "scope does not contain the identity"));
+
+        var ((rows, replies), failure) = await replica.ReadAsync(scope.Last, Capture, deadline);
+        if (failure is not null) return Fail(failure);
+        await node.Scheduler.YieldAsync(); // The read may have completed on the replica's thread.
+        ErasureSurvey survey;
+        using (rows) survey = new ErasureSurvey(rows, scope, identity, step).Run();
+        survey.Findings.Replies = (uint)replies;
+        failure = step.Action switch
+        {
+            EraseAction.Withdraw when survey.Command.CalculateSize() > 0 => (await CommitAsync(replica, request, survey.Command, deadline)).Failure,
+            EraseAction.Delete => await DeleteAsync(replica, request, survey.Findings, deadline),
+            EraseAction.Survey or EraseAction.Begin when scope.Contains(identity) => CheckKinds(step, survey.Findings),
+            _ => null,
+        };
+        if (failure is null && step.Action == EraseAction.Begin) audit($"begin {Describe(step)}");
+        return failure is null ? new RepairReply { Findings = survey.Findings } : Fail(failure);
+
+        (Keyspace.Rows.IRowView Rows, int Replies) Capture(PartitionStateMachine machine) => (
+            machine.Part<GrainStatePart>().CaptureRows(),
+            step.Action == EraseAction.Survey ? machine.EraseReplies(RepliesOf(request), isDryRun: true) : 0);
+    }
+
+    /// <summary>Forgets the grains' exceptions, and reports whether this node has rewritten its files. One without replicas does not know.</summary>
+    public EraseFindings CheckNode(string identity, EraseStep step)
+    {
+        foreach (var kind in step.Kinds) node.FaultLog.Recent.Forget(kind, identity);
+        if (node.State.Map is not { } map) return new EraseFindings { PendingNodes = { node.Name } };
+        var own = map.Partitions.Where(partition => partition.HasReplica(node.State.Self)).ToList();
+        if (own.Count == 0) return new EraseFindings();
+        return own.TrueForAll(IsClean) ? new EraseFindings { CleanNodes = { node.Name } } : new EraseFindings { PendingNodes = { node.Name } };
+
+        bool IsClean(PartitionView partition)
+        {
+            var range = map.RangeOf(partition);
+            var seals = step.Sealed.Where(seal => seal.FirstHash <= range.Last && range.First <= seal.LastHash);
+            return node.State.Replica(partition.Group) is { } replica && seals.All(seal => seal.Version <= replica.CleanVersion);
+        }
+    }
+
+    /// <summary>The entry of the audit log has no identity, because it outlives the erasure.</summary>
+    static string Describe(EraseStep step) =>
+        $"erasure {step.Id} from {string.Join(", ", step.Kinds.Select(kind => $"kind '{kind}'").Concat(step.Topics.Select(t => $"topic '{t}'")))}";
+
+    static ErasedReplies RepliesOf(RepairRequest request) => new() { Identity = request.Identity, Kinds = { request.Erase.Kinds } };
+
+    static async ValueTask<CommandReply> CommitAsync(PartitionReplica replica, RepairRequest request, EraseCommand erase, CancellationToken deadline)
+    {
+        var payload = new GrainCommand { Identity = request.Identity, Erase = erase }.ToByteString();
+        var command = new PartitionCommand
+        {
+            TimeMs = replica.NowMs,
+            Place = request.Scope.LastHash,
+            Part = new PartCommand { Part = GrainStatePart.PartName, Payload = payload },
+            ErasesReplies = erase.Seal is null ? null : RepliesOf(request),
+        };
+        var (reply, failure, _) = await replica.ProposeWithIndexAsync(command.ToByteString(), deadline);
+        return reply ?? new CommandReply { Failure = failure };
+    }
+
+    /// <summary>Every partition is sealed, because it may have held messages, or have got copies of replies in a split.</summary>
+    static async ValueTask<RepairReply> SealAsync(
+        PartitionReplica replica, RepairRequest request, HashRange scope, Action<string> audit, CancellationToken deadline)
+    {
+        var (identity, step) = (request.Identity, request.Erase);
+        var seal = new ErasureRecord { DelayMs = step.Now ? 0 : (ulong)ErasureRules.Delay.TotalMilliseconds };
+        if (scope.Contains(identity))
+        {
+            seal.Hash = StableHash.Of(identity);
+            seal.Digests.Add(step.Kinds.Concat(step.Topics.Select(TopicShards.HandlerOf)).Select(name => ErasureRules.DigestOf(name, identity)));
+        }
+
+        var reply = await CommitAsync(replica, request, new EraseCommand { Seal = seal }, deadline);
+        if (reply.Failure is { } failure) return Fail(failure);
+        if (scope.Contains(identity)) audit($"complete {Describe(step)}");
+        return new RepairReply { Findings = new() { Version = reply.Version, TimeMs = replica.NowMs, Replies = (uint)reply.Number } };
+    }
+
+    static RepairReply Fail(Failure failure) => new() { Failure = failure };
+
+    /// <summary>A misspelled kind must not yield a receipt. A kind that has been retired can still have data.</summary>
+    Failure? CheckKinds(EraseStep step, EraseFindings found) =>
+        step.Kinds.FirstOrDefault(kind => !hosts.IsKnown(kind) && !found.Kinds.Contains(kind)) is { } unknown
+            ? GrainInspector.UnknownKind(unknown)
+            : null;
+
+    /// <summary>The deletion fences an activation. Ending it also stops its timers, and erases a grain that lives only in memory.</summary>
+    async ValueTask<Failure?> DeleteAsync(PartitionReplica replica, RepairRequest request, EraseFindings found, CancellationToken deadline)
+    {
+        // A transaction may be about to create a grain, and its lock then rejects the command.
+        var command = new EraseCommand { Kinds = { request.Erase.Kinds } };
+        var mayHaveData = found.Kinds.Count > 0 || replica.Part<GrainStatePart>().Locks.HasAny;
+        if (mayHaveData && (await CommitAsync(replica, request, command, deadline)).Failure is { } failure) return failure;
+        foreach (var kind in command.Kinds)
+        {
+            if (await activations.DeactivateAsync(kind, request.Identity, deadline) is null)
+                return Failures.Unknown(ErrorCode.DeadlineExceeded, $"node {node.Name} did not deactivate a grain before the deadline");
+        }
+
+        return null;
+    }
+
+    async Task<EraseFindings> CheckAsync(RepairRequest request, CancellationToken deadline)
+    {
+        var status = new EraseFindings
+        {
+            BackupRetentionMs = (ulong)backupRetention.TotalMilliseconds,
+            BackupRestorableMs = node.State.Backup?.RestorableMs ?? 0,
+        };
+        var check = new RepairRequest { Identity = request.Identity, Erase = new EraseStep(request.Erase) { Action = EraseAction.CheckNode } };
+        var members = node.State.Members.Members.Values.Where(member => member.State != MemberState.Removed);
+        var applications = Task.WhenAll(hosts.Catalog.ApplicationNodes.Select(AskAsync));
+        foreach (var found in await Task.WhenAll(members.OrderBy(member => member.Name, StringComparer.Ordinal).Select(AskAsync)))
+            status.MergeFrom(found);
+        await applications; // They have no files.
+        return status;
+
+        async Task<EraseFindings> AskAsync(Member member)
+        {
+            if (member.Uid == node.State.Self) return CheckNode(check.Identity, check.Erase);
+            var (_, response, _) = await node.Links.AskAsync(member.Address, new LinkMessage { RepairRequest = check }, CheckTimeout, deadline);
+            return response?.RepairReply?.Findings ?? new EraseFindings { PendingNodes = { member.Name } };
+        }
+    }
+}
