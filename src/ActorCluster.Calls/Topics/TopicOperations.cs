@@ -23,6 +23,10 @@ public sealed class TopicOperations(IGrainCaller caller)
     public Task<TopicStatus> GetStatusAsync(string topic, CancellationToken ct = default) =>
         TopicShards.CallCatalogAsync<TopicDescribe, TopicStatus>(caller, new TopicDescribe { Topic = topic }, ct);
 
+    /// <summary>Removes the retained events of a topic without keys. Subscribers still get those that they lack, and positions continue.</summary>
+    public Task ClearAsync(string topic, CancellationToken ct = default) =>
+        GrainTopics.CallAsync<TopicClear, TopicEvents>(caller, topic, new TopicClear(), ct);
+
     /// <summary>Delivers the event that has parked a key again.</summary>
     public Task RetryAsync(string topic, string kind, string key, CancellationToken ct = default) =>
         ResumeAsync(topic, new TopicRetry { Subscription = kind, Key = key }, ct);

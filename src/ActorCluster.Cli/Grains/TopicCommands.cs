@@ -12,7 +12,7 @@ namespace ActorCluster.Cli.Grains;
 sealed class TopicCommands
 {
     readonly ActorCtl _ctl;
-    readonly Argument<string> _topic = new("topic") { Description = "name of the topic, which must be keyed except for show" };
+    readonly Argument<string> _topic = new("topic") { Description = "name of the topic, which must be keyed except for show and clear" };
     readonly Argument<string> _kind = new("kind") { Description = "the subscribed grain kind" };
     readonly Argument<string> _key = new("key") { Description = "the parked key" };
     readonly Argument<ulong> _position = new("position") { Description = "position of the parked event" };
@@ -44,6 +44,7 @@ sealed class TopicCommands
                 "remove", "deletes a subscription that no node declares any more", "Removed the subscription.",
                 (topics, topic, kind, _, ct) => topics.RemoveAsync(topic, kind, ct)),
             new TopicSeekCommand(ctl).Root,
+            ctl.Command("clear", "removes the retained events of a topic without keys", ClearAsync, _topic),
         };
     }
 
@@ -90,24 +91,33 @@ sealed class TopicCommands
     async Task<int> ShowAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         var (topic, topics) = (parsed.GetRequiredValue(_topic), new TopicOperations(client));
-        if (!(await topics.ListAsync(ct)).Contains(topic)) return await ShowPlainAsync(client, topic, _ctl.IsJson(parsed), ct);
+        if (!(await topics.ListAsync(ct)).Contains(topic))
+            return await ShowPlainAsync(client, topic, "topic or keyed topic", _ctl.IsJson(parsed), ct);
         var status = await topics.GetStatusAsync(topic, ct);
         return Print(_ctl.IsJson(parsed) ? [ProtobufJson.ToText(status)] : TextOf(status));
     }
 
-    async Task<int> ShowPlainAsync(ActorClusterClient client, string topic, bool isJson, CancellationToken ct)
+    /// <summary>It prints what remains, and so fails for a name that no topic without keys has.</summary>
+    async Task<int> ClearAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
+    {
+        var topic = parsed.GetRequiredValue(_topic);
+        await new TopicOperations(client).ClearAsync(topic, ct);
+        return await ShowPlainAsync(client, topic, "topic without keys", _ctl.IsJson(parsed), ct);
+    }
+
+    async Task<int> ShowPlainAsync(ActorClusterClient client, string topic, string wanted, bool isJson, CancellationToken ct)
     {
         var subscribers = (await GrainTopics.CallAsync<TopicGet, TopicSubscribers>(client, topic, new TopicGet(), ct)).Count;
         var events = await GrainTopics.CallAsync<TopicRead, TopicEvents>(client, topic, new TopicRead(), ct);
         var (firstPosition, lastPosition) = (events.FirstPosition, events.NextPosition - 1);
         if (lastPosition == 0 && subscribers == 0)
         {
-            await _ctl.Errors.WriteLineAsync(Printable.Of($"no topic or keyed topic named '{topic}' has an event or a subscriber"));
+            await _ctl.Errors.WriteLineAsync(Printable.Of($"no {wanted} named '{topic}' has an event or a subscriber"));
             return ActorCtl.Failed;
         }
 
         if (isJson) return Print(DeadLetterText.JsonOf(new { topic, firstPosition, lastPosition, subscribers }));
-        var retained = lastPosition == 0 ? "no events" : Invariant($"the events at positions {firstPosition} to {lastPosition}");
+        var retained = lastPosition < firstPosition ? "no events" : Invariant($"the events at positions {firstPosition} to {lastPosition}");
         return Print([Invariant($"{topic}: a topic without keys that has {subscribers} subscriber(s) and retains {retained}")]);
     }
 

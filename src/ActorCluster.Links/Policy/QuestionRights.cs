@@ -59,6 +59,8 @@ static class QuestionRights
         Content.ImportRequest when question.ImportRequest.Step is { TakenMs: < 1UL << 47 and var takenMs } step =>
             $"restore a backup of {AuditText.TimeOf(takenMs)}{(step.Replaces ? ", replacing all data" : "")}",
         Content.ImportRequest => "start an import into the cluster",
+        Content.GrainRequest when question.GrainRequest is { Call: { } call } request =>
+            TopicRights.ClearingOf(request.Kind, request.Identity, call.MessageType),
         Content.DeadLetterRequest when question.DeadLetterRequest.HasRetry => DeadLetterAuditText("retry", question.DeadLetterRequest.Retry),
         Content.DeadLetterRequest when question.DeadLetterRequest.HasDiscard => DeadLetterAuditText("discard", question.DeadLetterRequest.Discard),
         _ => null,

@@ -17,7 +17,7 @@ static class RequestAudit
     {
         var action = QuestionRights.Deed(question) ?? QuestionRights.ExportDeed(question, reply);
         if (action is null) return TopicAudit.EntryOf(question, reply);
-        var failure = reply.Failure
+        var failure = reply.Failure ?? reply.GrainReply?.Failure
             ?? reply.CutReply?.Failure ?? reply.ImportReply?.Failure ?? reply.TransferReply?.Failure ?? reply.DeadLetterReply?.Failure;
 
         // The caller retries such an attempt, for example at the partition's leader.

@@ -9,13 +9,15 @@ namespace ActorCluster.Links.Access;
 
 /// <summary>
 /// Authorizes the contents of a call to a topic. A topic sends its events with a node's rights, so a caller with limits must choose neither a
-/// receiver outside of them nor a method to run. Only an operator may inspect or change the subscriptions of a keyed topic.
+/// receiver outside of them nor a method to run. Only an operator may clear a topic, or inspect or change the subscriptions of a keyed one.
 /// </summary>
 static class TopicRights
 {
     const string Kind = "topic";
 
     static readonly MessageDescriptor[] Checked = [TopicSubscribe.Descriptor, TopicUnsubscribe.Descriptor, TopicPublish.Descriptor];
+
+    static readonly MessageDescriptor[] Clearing = [TopicClear.Descriptor];
 
     /// <summary>The requests of the publishers and readers of keyed topics.</summary>
     static readonly MessageDescriptor[] Everyday = [TopicAppend.Descriptor, TopicSourceGet.Descriptor, TopicWait.Descriptor, CancelCall.Descriptor];
@@ -32,6 +34,7 @@ static class TopicRights
     public static Failure? Refusal(Caller? caller, string kind, string method, ByteString body, bool isProtobuf)
     {
         if (IsKeyed(kind)) return KeyedRefusal(caller, method);
+        if (IsClear(kind, method)) return KeyedRefusal(caller, method);
         if (caller?.Limits is null || kind != Kind || Find(Checked, method) is not { } type) return null;
         try
         {
@@ -51,20 +54,26 @@ static class TopicRights
     /// <param name="isProtobuf">Whether the message is protobuf instead of JSON.</param>
     /// <param name="failure">The call's failure, or null if it succeeded.</param>
     public static AuditEntry? AuditEntryOf(string kind, string identity, string method, ByteString body, bool isProtobuf, Failure? failure) =>
-        kind == TopicAudit.ShardKind && TopicAudit.ChangeOf(method, body, isProtobuf) is { } change
-            ? TopicAudit.EntryOf(identity, change, failure)
-            : null;
+        ClearingOf(kind, identity, method) is { } what ? new AuditEntry { What = what, Outcome = failure?.Code.ToString() ?? "" }
+        : kind == TopicAudit.ShardKind && TopicAudit.ChangeOf(method, body, isProtobuf) is { } change ? TopicAudit.EntryOf(identity, change, failure)
+        : null;
 
     /// <summary>Checks a client's request. A grain reads the signature of a call as the end of its message.</summary>
     internal static Failure? Refusal(Caller caller, LinkMessage question)
     {
         if ((question.GrainRequest ?? question.BlockRequest?.Call) is not { Call: { } call, Kind: var kind }) return null;
-        if (IsKeyed(kind))
+        if (IsKeyed(kind) || IsClear(kind, call.MessageType))
             return call.Followers.Prepend(call).Select(each => KeyedRefusal(caller, each.MessageType)).FirstOrDefault(found => found is not null);
         return caller.Limits is not null && kind == Kind
             ? Refusal(caller, Kind, call.MessageType, ByteString.CopyFrom([.. call.Message.Span, .. call.Signature.Span]), isProtobuf: true)
             : null;
     }
+
+    /// <summary>Returns the audit log description of a call that clears a topic, or null for any other call.</summary>
+    public static string? ClearingOf(string kind, string identity, string method) =>
+        IsClear(kind, method) ? $"clear topic '{AuditText.Shorten(identity, maxLength: 128)}'" : null;
+
+    static bool IsClear(string kind, string method) => kind == Kind && Find(Clearing, method) is not null;
 
     static bool IsKeyed(string kind) => kind is "topic-shard" or "topic-catalog";
 

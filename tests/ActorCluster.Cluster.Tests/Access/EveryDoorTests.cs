@@ -126,6 +126,15 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
     }
 
     [Fact]
+    public async Task Only_an_operator_erases_an_identity_or_clears_a_topic()
+    {
+        await using var writer = await cluster.ConnectAsync(0, "writer");
+        var erase = await Assert.ThrowsAnyAsync<Exception>(() => writer.Repair.EraseAsync(new() { Identity = "a", Kinds = { "topic" } }));
+        var clear = await Assert.ThrowsAnyAsync<Exception>(() => new TopicOperations(writer).ClearAsync("news"));
+        Assert.All([erase, clear], rejection => Assert.Contains("operator", rejection.Message, StringComparison.OrdinalIgnoreCase));
+    }
+
+    [Fact]
     public async Task The_legacy_APIs_require_a_token_and_its_role()
     {
         var (node, place) = (cluster.Nodes[0], new HostPort("127.0.0.1", 0));

@@ -4,6 +4,7 @@ using ActorCluster.Calls;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.BuiltIn;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Leases;
@@ -69,7 +70,8 @@ static class LimitsPage
             ],
             ["", "headers of a call", Bytes(OutgoingFilters.MaxHeaderBytes)],
             ["topics", "subscribers; size of an event", $"{Count(TopicGrain.SubscriberLimit)}; {Bytes(GrainTopics.MaxEventBytes)}"],
-            ["", "events that are retained indefinitely", $"{Count(TopicGrain.MaxEvents)}, or {Bytes(TopicGrain.MaxEventBytes)}"],
+            ["", $"events that are retained for {GrainLimits.RetainedEventDays} days",
+                $"{Count(TopicGrain.MaxEvents)}, or {Bytes(TopicGrain.MaxEventBytes)}"],
             ["", "key of an event", $"{KeyedTopic.MaxKeyBytes} bytes"],
             ["tables", "item size; nesting depth of lists and maps", $"{Bytes(ItemRules.MaxItemBytes)}; {ItemRules.MaxDepth + 1}"],
             ["", "partition key; sort key", $"{Bytes(TableKeys.MaxPartitionBytes)}; {Bytes(TableKeys.MaxSortBytes)}"],

@@ -118,6 +118,7 @@ public sealed class ErasureTests(TestServers servers)
         await using var cluster = await StartAsync(1, _ => { });
         await using var client = await ConnectAsync(cluster);
         await client.Person(Ann).Register(Marker);
+        await client.PublishAsync("announcements", new StringValue { Value = Marker }, Soon);
         await client.Person(Bob).Register(OtherMarker);
         await SnapshotAsync(cluster, client, StatePlace.Disk);
         foreach (var partition in cluster.Nodes[0].Keyspace.Map!.Partitions.ToList())
@@ -126,6 +127,8 @@ public sealed class ErasureTests(TestServers servers)
             await client.Repair.EraseAsync(new() { Identity = $"ballast{i}", Kinds = { "person" } }, Soon);
         Assert.Equal([1ul], SegmentsOf(cluster));
 
+        await Commands.SucceedsAsync("--seeds", cluster.Addresses[0], "topics", "clear", "announcements");
+        Assert.Contains(await client.Access.AuditAsync(ct: Soon), entry => entry.What == "clear topic 'announcements'");
         var output = await Commands.SucceedsAsync("--seeds", cluster.Addresses[0], "erase", Ann, "--kind", "person", "--topic", "purchases", "--now");
         Assert.Contains("These nodes have rewritten their files: n1", output, StringComparison.Ordinal);
         Assert.Empty(FilesWith(Marker, cluster.DataDirectory(0)));

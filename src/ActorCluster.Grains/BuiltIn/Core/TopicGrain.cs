@@ -1,6 +1,7 @@
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.BuiltIn;
@@ -23,7 +24,7 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
     /// </summary>
     public const int MaxSubscribers = GrainLimits.ListedSubscribers;
 
-    /// <summary>The number of events that a topic retains for readers indefinitely.</summary>
+    /// <summary>The number of events that a topic retains for readers until they expire.</summary>
     public const int MaxEvents = GrainLimits.RetainedEvents;
 
     /// <summary>The maximum total size of those events, in bytes.</summary>
@@ -40,13 +41,16 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
     /// <summary>The number of stored subscribers at which a turn stops, even if they all subscribed after the event.</summary>
     const int ExaminedPerTurn = 10 * MessagesPerTurn;
 
+    const ulong RetentionMs = GrainLimits.RetainedEventDays * TimeSpan.MillisecondsPerDay;
+
     readonly TopicHistory _history;
 
     /// <summary>Creates the grain and registers its handlers.</summary>
     public TopicGrain()
     {
         _history = new TopicHistory(this, () => State);
-        On<TopicTrim>(_ => _history.OnReminder());
+        On<TopicTrim>(_ => Trim());
+        On<TopicClear>(_ => Clear());
         On<TopicPublish>(Publish);
         On<TopicSubscribe>(subscribe => Subscribe(subscribe.Grain ?? Sender));
         On<TopicUnsubscribe>(unsubscribe => Unsubscribe(unsubscribe.Grain ?? Sender));
@@ -91,7 +95,51 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
             Message = publish.Message,
         });
         if (!State.GoesOn) Deliver();
+        if (State.ExpiryMs == 0) ScheduleExpiry();
         return new TopicPublished { Position = State.LastPosition, Subscribers = Count };
+    }
+
+    void Trim()
+    {
+        _history.OnReminder();
+        var nowMs = (ulong)Now.ToUnixTimeMilliseconds();
+        if (State.ExpiryMs == 0 || State.ExpiryMs > nowMs) return;
+        RemoveSentUntil(nowMs - RetentionMs);
+        State.ExpiryMs = 0;
+        ScheduleExpiry();
+    }
+
+    TopicEvents Clear()
+    {
+        if (Turn.Required.Caller is not null) throw new GrainRefusedException("only an operator can clear a topic");
+        if (Scope.Level() < Capabilities.Erasures) throw new GrainRefusedException("not all nodes can clear a topic yet; upgrade all nodes");
+        RemoveSentUntil(ulong.MaxValue);
+        return EventsFrom(State, 0);
+    }
+
+    /// <summary>The history is older than the events in the state, and must not leave a gap before them.</summary>
+    void RemoveSentUntil(ulong timeMs)
+    {
+        while (State.Events is [var oldest, ..] && oldest.Position <= State.SentPosition && oldest.TimeMs <= timeMs)
+        {
+            if (State.HistoryPosition > 0) _history.Clear();
+            State.HistoryPosition = 0;
+            RemoveOldest();
+        }
+    }
+
+    void RemoveOldest()
+    {
+        if (State.FirstPosition > 0) State.FirstPosition = State.Events[0].Position + 1;
+        State.Events.RemoveAt(0);
+    }
+
+    /// <summary>The reminder fires at most once an hour, even if an event cannot be removed yet.</summary>
+    void ScheduleExpiry()
+    {
+        if (State.Events.Count == 0 || Scope.Level() < Capabilities.Erasures) return;
+        State.ExpiryMs = Math.Max(State.Events[0].TimeMs + RetentionMs, (ulong)Now.AddHours(1).ToUnixTimeMilliseconds());
+        RemindAt("expire", DateTimeOffset.FromUnixTimeMilliseconds((long)State.ExpiryMs), new TopicTrim());
     }
 
     TopicSubscribers Subscribe(GrainRef grain)
@@ -271,8 +319,7 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
             }
 
             bytes -= oldest.Message.Length;
-            if (State.FirstPosition > 0) State.FirstPosition = oldest.Position + 1;
-            State.Events.RemoveAt(0);
+            RemoveOldest();
         }
 
         if (movedBytes > 0) _history.Trim();

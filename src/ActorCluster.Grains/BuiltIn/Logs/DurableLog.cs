@@ -75,6 +75,13 @@ abstract class DurableLog<TEntry>(ReplicatedGrain grain, IMessage reminder)
         if (Bytes > Retention.Bytes) RemoveOldest();
     }
 
+    /// <summary>Removes all entries without calling <see cref="OnRemoved"/>.</summary>
+    public void Clear()
+    {
+        _entries.Clear();
+        Bytes = 0;
+    }
+
     public void OnReminder()
     {
         if (Count == 0) return;

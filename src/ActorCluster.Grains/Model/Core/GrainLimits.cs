@@ -84,6 +84,9 @@ static class GrainLimits
     /// <summary>The maximum number of events that a topic retains for readers.</summary>
     public const int RetainedEvents = 1_000;
 
+    /// <summary>How long a topic without keys retains an event, in days.</summary>
+    public const int RetainedEventDays = 7;
+
     /// <summary>The maximum total size of the events that a topic retains for readers, in bytes.</summary>
     public const int RetainedEventBytes = 128 * 1024;
 
