@@ -33,8 +33,8 @@ public sealed class Driver(ClusterNode node, Journal journal, bool hasRoutes, bo
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             // These requests may fail during a fault.
-            Task load = Task.WhenAll(
-                Enumerable.Range(0, Busy).Select(i => MoveAsync($"{i}", new Work())).Append(node.Cluster.Publisher().Publish(Topics[0], new Work())));
+            var publication = node.Cluster.Publisher().Publish(Topics[0], new Work(), stoppingToken);
+            var load = Task.WhenAll(Enumerable.Range(0, Busy).Select(i => MoveAsync($"{i}", new Work())).Append(publication));
             await load.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Execution;
-using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
