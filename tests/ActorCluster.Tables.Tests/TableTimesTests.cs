@@ -55,6 +55,46 @@ public sealed class TableTimesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_time_without_a_kind_is_local_where_an_instant_is_expected()
+    {
+        using var local = new LocalZone(LocalZone.Berlin);
+        var (payments, at) = (Tables.Of("payments", new TableShape<Payment>(payment => payment.Id, payment => payment.At)), Day.AddHours(10));
+        await payments.PutAsync(new Payment(Guid.Empty, at));
+
+        Assert.Single(await payments.QueryAsync(Guid.Empty, KeyRange.Above(at.AddMinutes(-1))).ToListAsync());
+        Assert.Equal(at, (await payments[Guid.Empty, at].UpdateAsync("SET due = :at", new { at })).Due);
+        Assert.True(await payments[Guid.Empty, at].DeleteAsync("due = :at", new { at }));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_local_time_in_the_repeated_hour_keeps_its_instant(int hour)
+    {
+        using var local = new LocalZone(LocalZone.Berlin);
+        var (bookings, utc) = (Tables.Of("bookings", Shape), new DateTime(2026, 10, 25, hour, 30, 0, DateTimeKind.Utc));
+        var time = utc.ToLocalTime();
+        await bookings.PutAsync(new Booking("a", time));
+
+        var read = await bookings["a", time].UpdateAsync("SET paid = :time", new { time });
+
+        Assert.Equal((utc, utc), (read.Day.ToUniversalTime(), read.Paid!.Value.UtcDateTime));
+    }
+
+    [Fact]
+    public async Task Another_spelling_of_a_Guid_is_rejected_instead_of_finding_nothing()
+    {
+        var payments = Tables.Of("payments", new TableShape<Payment>(payment => payment.Id, payment => payment.At));
+        var payment = new Payment(Guid.Parse("0f8fad5b-d9cb-469f-a165-70867728950e"), DateTimeOffset.UnixEpoch);
+        await payments.PutAsync(payment);
+
+        Assert.Equal(payment, await payments[$"{payment.Id}", payment.At].GetAsync());
+        await Assert.ThrowsAsync<ArgumentException>(() => payments[$"{payment.Id:N}", payment.At].GetAsync());
+        await Assert.ThrowsAsync<ExpressionException>(
+            () => payments[payment.Id, payment.At].DeleteAsync("id = :id", new { id = $"{payment.Id:B}" }));
+    }
+
+    [Fact]
     public async Task Imported_times_are_keys_in_any_spelling_and_do_not_depend_on_the_zone()
     {
         using var local = new LocalZone(LocalZone.Berlin);
@@ -124,6 +164,8 @@ public sealed class TableTimesTests : IAsyncLifetime
         foreach (var request in requests)
             Assert.Contains("upgrade", (await Assert.ThrowsAsync<TableCallException>(request)).Message, StringComparison.Ordinal);
     }
+
+    sealed record Payment(Guid Id, DateTimeOffset At, DateTimeOffset? Due = null);
 
     sealed record Booking(string Room, DateTime Day, DateTimeOffset? Paid = null, Level Level = Level.Low, double Score = 0)
     {

@@ -13,7 +13,8 @@ namespace ActorCluster.Tables.Typed;
 /// </summary>
 /// <remarks>
 /// In the ordered form, a local time has eight fractional digits instead of an offset. That records its kind within the value, so that it survives
-/// update expressions, and every other reader sees a valid ISO 8601 local time.
+/// update expressions, and every other reader sees a valid ISO 8601 local time. The eighth digit is 1 for the first pass through an hour that the
+/// clocks repeat, which a <see cref="DateTime"/> also remembers.
 /// </remarks>
 static class StoredTimes
 {
@@ -42,17 +43,28 @@ static class StoredTimes
     }
 
     /// <summary>Converts the local times in a value to instants, as C# does where it expects a <see cref="DateTimeOffset"/>.</summary>
-    public static AttributeValue ToInstants(AttributeValue value) => value switch
+    /// <param name="value">The value.</param>
+    /// <param name="type">The .NET type that it was written for. C# takes a <see cref="DateTime"/> without a kind as local, unlike a text.</param>
+    public static AttributeValue ToInstants(AttributeValue value, Type? type) => value switch
     {
-        { HasS: true } => AttributeValues.Text(ToInstant(value.S)),
-        { Ss: { } set } => AttributeValues.TextSet(set.Values.Select(ToInstant)),
-        { L: { } list } => AttributeValues.List(list.Values.Select(ToInstants)),
+        { HasS: true } => AttributeValues.Text(ToInstant(value.S, type)),
+        { Ss: { } set } => AttributeValues.TextSet(set.Values.Select(text => ToInstant(text, type))),
+        { L: { } list } => AttributeValues.List(list.Values.Select(item => ToInstants(item, type))),
         _ => value,
     };
 
-    static string ToInstant(string text) => IsoTimes.Parse(text) is (var clock, null) && IsLocal(text)
-        ? new DateTimeOffset(clock, TimeZoneInfo.Local.GetUtcOffset(clock)).ToString("O", CultureInfo.InvariantCulture)
-        : text;
+    static string ToInstant(string text, Type? type) =>
+        IsoTimes.Parse(text) is (var clock, null)
+        && (IsLocal(text) || type == typeof(DateTime) || type?.IsAssignableTo(typeof(IEnumerable<DateTime>)) == true)
+            ? new DateTimeOffset(LocalTimeOf(text, clock)).ToString("O", CultureInfo.InvariantCulture)
+            : text;
+
+    static DateTime LocalTimeOf(string text, DateTime clock) => IsLocal(text) && text[^1] == '1' && TimeZoneInfo.Local.IsAmbiguousTime(clock)
+        ? new DateTimeOffset(clock, TimeZoneInfo.Local.GetAmbiguousTimeOffsets(clock).Max()).LocalDateTime
+        : DateTime.SpecifyKind(clock, DateTimeKind.Local);
+
+    static bool IsFirstPass(DateTime local) => TimeZoneInfo.Local.IsAmbiguousTime(local)
+        && TimeZoneInfo.Local.GetUtcOffset(local) == TimeZoneInfo.Local.GetAmbiguousTimeOffsets(local).Max();
 
     static bool IsLocal(string withoutOffset) => withoutOffset.Length == IsoTimes.FixedLength + 1;
 
@@ -98,7 +110,7 @@ static class StoredTimes
         {
             if (value is not DateTime { Kind: DateTimeKind.Local } time) return null;
             _mapping.HasWrittenLocal = true;
-            if (!_mapping.IsText) return time.ToString(IsoTimes.FixedFormat + "'0'", CultureInfo.InvariantCulture);
+            if (!_mapping.IsText) return time.ToString(IsoTimes.FixedFormat, CultureInfo.InvariantCulture) + (IsFirstPass(time) ? '1' : '0');
             return TimeZoneInfo.Local.IsInvalidTime(DateTime.SpecifyKind(time, DateTimeKind.Unspecified))
                 ? throw new NotSupportedException(string.Create(CultureInfo.InvariantCulture, $"the local time zone skips {time:s}"))
                 : null;
@@ -107,8 +119,9 @@ static class StoredTimes
 
     sealed class DateTimeConverter : TimeConverter<DateTime>
     {
-        protected override DateTime Of(string text, DateTime clock, TimeSpan? offset) => DateTime.SpecifyKind(
-            clock, text.EndsWith('Z') ? DateTimeKind.Utc : offset is not null || IsLocal(text) ? DateTimeKind.Local : DateTimeKind.Unspecified);
+        protected override DateTime Of(string text, DateTime clock, TimeSpan? offset) => offset is null
+            ? IsLocal(text) ? LocalTimeOf(text, clock) : clock
+            : DateTime.SpecifyKind(clock, text.EndsWith('Z') ? DateTimeKind.Utc : DateTimeKind.Local);
     }
 
     sealed class InstantConverter : TimeConverter<DateTimeOffset>

@@ -29,6 +29,12 @@ static class TypeOrders
     /// <summary>Returns whether values are enum members that are stored by name, and so have lost their order.</summary>
     public static bool IsNamedEnum(Codec? codec) => codec?.Underlying is ScalarCodec { IsBuiltIn: true, Type.IsEnum: true, IsNumericEnum: false };
 
+    /// <summary>Returns why a text can never equal a member's values although it names one, or null.</summary>
+    public static string? CheckSpelling(Codec? member, AttributeValue value) =>
+        member?.Underlying is ScalarCodec<Guid> { IsBuiltIn: true } && value.HasS && Guid.TryParse(value.S, out var id) && value.S != $"{id}"
+            ? $"'{value.S}' is another spelling of the Guid {id}; pass a Guid instead of a string"
+            : null;
+
     /// <summary>Gives each string key of a table and its indexes the order of its member. Other sort keys become ordinal.</summary>
     /// <param name="table">The definition, which is modified in place.</param>
     /// <param name="memberOf">Returns the codec of an attribute, or null if its type is not known.</param>

@@ -27,15 +27,17 @@ sealed class TypedExpressions(string name, ItemMapper mapper, Type itemType)
                 TakesReservedWords = true,
                 OrdersStrings = true,
             };
-            var change = update is null ? null : Adapt(ExpressionParser.Update(update, attributes));
+            var change = update is null ? null : Adapt(ExpressionParser.Update(update, attributes), CodecOf);
             var test = condition is null ? null : ExpressionParser.Condition(condition, attributes, parameter);
             attributes.ThrowIfUnused();
-            return (change, test, operands);
+            return (change, test, (Func<AttributeValue, Codec?>)CodecOf);
+
+            Codec? CodecOf(AttributeValue value) => Array.Find(operands, operand => ReferenceEquals(operand.Value, value)).Codec;
         });
         return table =>
         {
-            var (change, test, operands) = parsedFor(table);
-            return (change, test is null ? null : Bind(test, table, value => Array.Find(operands, o => ReferenceEquals(o.Value, value)).Codec));
+            var (change, test, codecOf) = parsedFor(table);
+            return (change, test is null ? null : Bind(test, table, codecOf));
         };
     }
 
@@ -56,13 +58,19 @@ sealed class TypedExpressions(string name, ItemMapper mapper, Type itemType)
         var isOrdering = condition is { Between: not null } or { Comparison.Comparator: not (Comparator.Equal or Comparator.NotEqual) };
         if (isOrdering && Array.Find(codecs, TypeOrders.IsNamedEnum) is { } named)
             throw new ExpressionException($"{TypeOrders.TypeOf(named)!.Name} is stored by name, so it has no order; list its members with IN");
+        var misspellings = from member in codecs.Take(paths.Length) from value in values select TypeOrders.CheckSpelling(member, value);
+        if (misspellings.OfType<string>().FirstOrDefault() is { } misspelled) throw new ExpressionException(misspelled);
         var order = OrderOf(codecs, paths, table);
         var bound = new Condition(condition) { Order = table.Form == TableForm.Text ? ValueOrder.Bytes : order };
         if (table.Form == TableForm.Text && (values.Length == 0 || values.Any(value => value.HasS) || order == ValueOrder.Number)
             && Array.Find(codecs, codec => IsWrongAsText(codec, isOrdering)) is { } wrong)
             throw new MigrationRequiredException(name, $"would compare {TypeOrders.TypeOf(wrong)!.Name} values as text");
         if (bound.Order == ValueOrder.Instant)
-            foreach (var operand in OperandsOf(bound).Where(o => o.Value is not null)) operand.Value = StoredTimes.ToInstants(operand.Value);
+        {
+            foreach (var (given, operand) in operands.Zip(OperandsOf(bound)).Where(pair => pair.First.Value is not null))
+                operand.Value = ToInstants(given.Value, codecOf);
+        }
+
         if (bound.Between?.Operands_ is [_, { Value: { } lowest }, { Value: { } highest }] && bound.Order.Compare(lowest, highest) is not <= 0)
             throw new ExpressionException("The BETWEEN operator requires bounds of the same type, and the upper must not be less than the lower");
         return bound;
@@ -91,22 +99,25 @@ sealed class TypedExpressions(string name, ItemMapper mapper, Type itemType)
         : [.. (condition.Between ?? condition.OneOf ?? condition.Contains)?.Operands_ ?? []];
 
     /// <summary>Converts the local times that an update assigns to instants.</summary>
-    ItemUpdate Adapt(ItemUpdate update)
+    ItemUpdate Adapt(ItemUpdate update, Func<AttributeValue, Codec?> codecOf)
     {
-        foreach (var set in update.Sets.Where(set => IsInstant(set.Path))) ToInstants(set.Value);
+        foreach (var set in update.Sets.Where(set => IsInstant(set.Path))) ToInstants(set.Value, codecOf);
         foreach (var change in update.Adds.Concat(update.Deletes).Where(change => IsInstant(change.Path)))
-            change.Value = StoredTimes.ToInstants(change.Value);
+            change.Value = ToInstants(change.Value, codecOf);
         return update;
 
         bool IsInstant(DocumentPath path) => TypeOrders.Of(mapper.CodecAt(itemType, path)) == ValueOrder.Instant;
     }
 
-    static void ToInstants(SetValue? value)
+    static AttributeValue ToInstants(AttributeValue value, Func<AttributeValue, Codec?> codecOf) =>
+        StoredTimes.ToInstants(value, TypeOrders.TypeOf(codecOf(value)));
+
+    static void ToInstants(SetValue? value, Func<AttributeValue, Codec?> codecOf)
     {
         if (value is null) return;
-        if (value.Constant is { } constant) value.Constant = StoredTimes.ToInstants(constant);
-        ToInstants(value.IfNotExists?.Otherwise);
-        ToInstants(value.ListAppend?.Left);
-        ToInstants(value.ListAppend?.Right);
+        if (value.Constant is { } constant) value.Constant = ToInstants(constant, codecOf);
+        ToInstants(value.IfNotExists?.Otherwise, codecOf);
+        ToInstants(value.ListAppend?.Left, codecOf);
+        ToInstants(value.ListAppend?.Right, codecOf);
     }
 }

@@ -29,7 +29,9 @@ sealed class TypedKeys(string table, ItemMapper mapper, Type itemType)
     {
         var given = part.Order == ValueOrder.DateTime && value is DateTimeOffset instant ? instant.UtcDateTime : value;
         var found = ItemMapper.InBothForms(table, () => mapper.ToValue(given))(definition);
-        if (part.Order == ValueOrder.Instant) found = StoredTimes.ToInstants(found);
+        if (part.Order == ValueOrder.Instant) found = StoredTimes.ToInstants(found, given.GetType());
+        if (value is string && TypeOrders.CheckSpelling(mapper.CodecAt(itemType, part.Name), found) is { } misspelled)
+            throw new ArgumentException($"key attribute '{part.Name}': {misspelled}");
         return TableKeys.Fits(found, part.Type) ? found : throw new ArgumentException(Mismatch(part, found));
     }
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Proto;
 using Proto.Cluster;
 using Proto.Remote;
 
@@ -56,6 +57,19 @@ public sealed class ColdStartTests
 
         Assert.True(hasConsensus);
         Assert.Equal(Member.TopologyHash(hosts.Clusters[0].MemberList.GetAllMembers()), hash);
+    }
+
+    [Fact]
+    public async Task A_client_that_stops_an_actor_of_a_node_gets_an_error_instead_of_waiting()
+    {
+        await using var hosts = new Hosts(1, services => services.AddProtoActors().AddGrain<Lamp>("lamp"));
+        await hosts.StartAsync();
+        await using var client = await hosts.ConnectAsync();
+        var (root, lamp) = (client.System.Root, (await client.Cluster.GetAsync("kitchen", "lamp", Soon))!);
+
+        await Assert.ThrowsAsync<NotSupportedException>(() => root.PoisonAsync(lamp).WaitAsync(Soon));
+        await Assert.ThrowsAsync<NotSupportedException>(() => root.StopAsync(lamp).WaitAsync(Soon));
+        await root.StopAsync(root.Spawn(Props.FromFunc(_ => Task.CompletedTask))).WaitAsync(Soon);
     }
 
     [Fact]
