@@ -31,7 +31,8 @@ sealed class WorkflowControlCommand(
     async Task<int> ChangeManyAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         var name = parsed.GetRequiredValue(_selection.Name);
-        var ids = await SelectAsync(_selection.QueryOf(client, parsed), ct);
+        var selected = await SelectAsync(_selection.QueryOf(client, parsed), ct);
+        var ids = selected.Keys;
         if (parsed.GetValue(_selection.DryRun))
         {
             foreach (var id in ids) _selection.Print(parsed, id);
@@ -39,11 +40,13 @@ sealed class WorkflowControlCommand(
             return ActorCtl.Done;
         }
 
+        var isConfirmed = _selection.NeedsConfirmation(parsed);
+        if (isConfirmed && !await _selection.ConfirmAsync(ids, ct)) return ActorCtl.Failed;
         var failed = 0;
         var options = new ParallelOptions { MaxDegreeOfParallelism = BatchAction.Concurrency, CancellationToken = ct };
         await Parallel.ForEachAsync(ids, options, async (id, stopping) =>
         {
-            var problem = await TryChangeAsync(new(client.Grains, name, id), parsed, stopping);
+            var problem = await TryChangeAsync(new(client.Grains, name, id), isConfirmed ? selected[id] : null, parsed, stopping);
             if (problem is not null) Interlocked.Increment(ref failed);
             _selection.Print(parsed, id, problem is null ? done : null, problem);
         });
@@ -52,22 +55,26 @@ sealed class WorkflowControlCommand(
     }
 
     /// <summary>Reads all IDs before any instance changes, because a change moves it within the index.</summary>
-    static async Task<SortedSet<string>> SelectAsync(GrainQuery query, CancellationToken ct)
+    static async Task<SortedDictionary<string, SelectedWorkflowView>> SelectAsync(GrainQuery query, CancellationToken ct)
     {
-        var ids = new SortedSet<string>(StringComparer.Ordinal);
+        var selected = new SortedDictionary<string, SelectedWorkflowView>(StringComparer.Ordinal);
         await foreach (var grain in query.WithCancellation(ct))
         {
-            if (WorkflowView.Of(grain).Exists) ids.Add(grain.Identity);
+            if (WorkflowView.Of(grain) is { Exists: true } instance) selected[instance.Id] = SelectedWorkflowView.Of(instance);
         }
 
-        return ids;
+        return selected;
     }
 
-    async Task<string?> TryChangeAsync(WorkflowInstance instance, ParseResult parsed, CancellationToken ct)
+    async Task<string?> TryChangeAsync(WorkflowInstance instance, SelectedWorkflowView? confirmed, ParseResult parsed, CancellationToken ct)
     {
         try
         {
-            return await change(instance, parsed, ct);
+            return confirmed?.DifferenceFrom(await instance.DescribeAsync(ct)) ?? await change(instance, parsed, ct);
+        }
+        catch (KeyNotFoundException e)
+        {
+            return e.Message;
         }
         catch (RequestFailedException e)
         {

@@ -35,8 +35,21 @@ sealed class WorkflowPurgeCommand
         var name = parsed.GetRequiredValue(_selection.Name);
         if (parsed.GetValue(_selection.Id) is { } id) return await PurgeOneAsync(new(client.Grains, name, id), parsed, ct);
         var query = _selection.QueryOf(client, parsed);
-        if (parsed.GetValue(_selection.DryRun)) await ListAsync(query, parsed, ct);
-        else await PurgeManyAsync(query, found => new(client.Grains, name, found), parsed, ct);
+        if (parsed.GetValue(_selection.DryRun))
+        {
+            await ListAsync(query, parsed, ct);
+            return ActorCtl.Done;
+        }
+
+        var ended = query.Select(grain => (grain.Identity, End: EndOf(grain)));
+        if (_selection.NeedsConfirmation(parsed))
+        {
+            var selected = await ended.ToListAsync(ct);
+            if (!await _selection.ConfirmAsync(selected.ConvertAll(instance => instance.Identity), ct)) return ActorCtl.Failed;
+            ended = selected.ToAsyncEnumerable();
+        }
+
+        await PurgeManyAsync(ended, found => new(client.Grains, name, found), parsed, ct);
         return ActorCtl.Done;
     }
 
@@ -62,21 +75,20 @@ sealed class WorkflowPurgeCommand
     }
 
     /// <summary>
-    /// Reads one page at a time, which is safe because a purged instance leaves the query's range. The first failure ends the command, because a
+    /// The instances can arrive one page at a time, because a purged one leaves the query's range. The first failure ends the command, because a
     /// missing right would fail each of millions of calls.
     /// </summary>
-    async Task PurgeManyAsync(GrainQuery query, Func<string, WorkflowInstance> instanceOf, ParseResult parsed, CancellationToken ct)
+    async Task PurgeManyAsync(
+        IAsyncEnumerable<(string Identity, End End)> ended, Func<string, WorkflowInstance> instanceOf, ParseResult parsed, CancellationToken ct)
     {
         var (purged, kept) = (0L, 0L);
         var options = new ParallelOptions { MaxDegreeOfParallelism = BatchAction.Concurrency, CancellationToken = ct };
         try
         {
-            await Parallel.ForEachAsync(query, options, async (grain, _) =>
+            await Parallel.ForEachAsync(ended, options, async (grain, _) =>
             {
-                var end = EndOf(grain);
-
                 // Another call's failure does not cancel this one, so that the output names every deleted instance.
-                var isPurged = await instanceOf(grain.Identity).PurgeAsync(end.RunId, end.EndPosition, ct);
+                var isPurged = await instanceOf(grain.Identity).PurgeAsync(grain.End.RunId, grain.End.EndPosition, ct);
                 Interlocked.Increment(ref isPurged ? ref purged : ref kept);
                 _selection.Print(parsed, grain.Identity, isPurged ? Purged : Kept);
             });

@@ -18,6 +18,8 @@ static class WorkflowRoutes
     const string Pages = "The response is the protobuf JSON of `History` in workflows.proto. More pages follow while the last position is below "
         + "`state.entries`. Start over if `state.runId`, `state.restarts` or `state.retries` changes.";
     const string Batches = "Each request changes one page of the instances that match the filter and to whose status the action applies. "
+        + "To change exactly what a dry run has listed, send its `selection` in the body instead of a filter. An instance whose status has changed "
+        + "or whose ID has started again is then skipped. "
         + "Check `failures`, because the response is 200 even if it lists some.";
     const string Updates = "An empty body stands for `{}`. The response is 200 with the result, 409 if the update was rejected, and 500 if its "
         + "handler has failed. It is 202 if the instance is paused or the deadline has passed; `Location` then leads to the outcome.";
@@ -45,10 +47,11 @@ static class WorkflowRoutes
                     string name,
                     [Description("cancel, terminate, resume or retry.")] string action,
                     [Description("The reason of a termination.")] string? reason,
-                    [Description("Selects all instances. Either this or a filter is required.")] bool? all,
+                    [Description("Selects all instances. Either this, a filter or a body is required.")] bool? all,
                     [Description("Only lists the instances that would be changed.")] bool? dryRun,
                     [AsParameters] Selection selection,
                     [AsParameters] Once once) => Returns<WorkflowBatchView>())
+                .Accepts<WorkflowSelectionView>(isOptional: true, Json)
                 .Is("Cancels, terminates, resumes or retries the instances that match a filter", Batches).Fails(409)),
 
         new HttpResource(Workflows, HttpRights.Workflow, Instance)

@@ -31,7 +31,23 @@ sealed record WorkflowCountsView(
 sealed record WorkflowBatchView(
     [property: Description("The IDs that were changed, or that a dry run would change.")] IReadOnlyList<string> Instances,
     IReadOnlyList<WorkflowFailureView> Failures,
-    [property: Description("Pass it as `after` to continue, even if this page is empty. The last page has none.")] string? Next = null);
+    [property: Description("Pass it as `after` to continue, even if this page is empty. The last page has none.")] string? Next = null,
+    [property: Description("After a dry run: the instances as it found them.")] IReadOnlyList<SelectedWorkflowView>? Selection = null);
+
+sealed record WorkflowSelectionView(
+    [property: Description("At most 1000 elements from the `selection` of dry runs.")] IReadOnlyList<SelectedWorkflowView> Selection);
+
+/// <summary>An instance as an operator has confirmed it. The time of the start distinguishes it from a later instance with the same ID.</summary>
+sealed record SelectedWorkflowView(string Id, InstanceStatus Status, long StartedMs)
+{
+    public static SelectedWorkflowView Of(WorkflowView instance) => new(instance.Id, instance.Status, instance.StartedMs);
+
+    /// <summary>Returns why the confirmation no longer covers the instance, or null if it does.</summary>
+    public string? DifferenceFrom(WorkflowView current) =>
+        current.Status != Status ? $"It was skipped, because its status has changed from {Status} to {current.Status} since it was selected."
+        : current.StartedMs != StartedMs ? "It was skipped, because its ID has started again since it was selected."
+        : null;
+}
 
 sealed record WorkflowFailureView(
     string Id, string Code, string Message, [property: Description("NotExecuted, or Unknown if it may have been changed.")] string Outcome);
@@ -145,7 +161,7 @@ sealed record WorkflowView(
     sealed class StatusConverter : JsonConverter<InstanceStatus>
     {
         public override InstanceStatus Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            WorkflowKinds.ParseStatus(reader.GetString()!);
+            WorkflowKinds.ParseStatus(reader.GetString() ?? "null");
 
         public override void Write(Utf8JsonWriter writer, InstanceStatus value, JsonSerializerOptions options) =>
             writer.WriteStringValue(value.ToString());

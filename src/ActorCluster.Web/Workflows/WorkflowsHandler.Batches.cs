@@ -1,23 +1,52 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.Protocol;
 using ActorCluster.Web.Queries;
+using Google.Protobuf;
 
 namespace ActorCluster.Web.Workflows;
 
-// Changes a filtered set of instances, one page in each request.
+// Changes many instances: one page of those that match a filter, or those that a dry run has selected.
 sealed partial class WorkflowsHandler
 {
+    static readonly JsonSerializerOptions SelectionJson = new(WorkflowView.Json)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
+
     public ValueTask ChangeManyAsync(WorkflowRequest request) => RespondWithBodyAsync(request, (body, ct) =>
         GrainQueryOperations.RunAsync(admin, request.Http, request.Kind, async all =>
         {
-            // A filter or a dry run in the body would otherwise be ignored.
-            if (!body.IsEmpty) throw new FormatException("The request has a body; pass the action and the filter as query parameters");
             var action = ActionOf(request);
+            if (!body.IsEmpty) return JsonOf(await ChangeEachAsync(request, action, SelectionOf(request, body), isConfirmed: true, ct));
             var page = await request.ReadPageAsync(action.Select(all, BatchFilterOf(request)), ct);
-            var ids = page.Instances.Select(instance => instance.Id).ToList();
-            var failures = request.Flag("dryRun") ? [] : await ChangeEachAsync(request, action, ids, ct);
-            var changed = ids.Except(failures.Select(failure => failure.Id), StringComparer.Ordinal);
-            return JsonOf(new WorkflowBatchView([.. changed], failures, page.Next));
+            var selection = page.Instances.Select(SelectedWorkflowView.Of).ToList();
+            return JsonOf(request.Flag("dryRun")
+                ? new([.. selection.Select(instance => instance.Id)], [], page.Next, selection)
+                : await ChangeEachAsync(request, action, selection, isConfirmed: false, ct) with { Next = page.Next });
         }));
+
+    static List<SelectedWorkflowView> SelectionOf(WorkflowRequest request, ByteString body)
+    {
+        // A filter or a dry run would otherwise be ignored.
+        if (request.Http.Request.Query.Keys.FirstOrDefault(name => name is not ("action" or "reason")) is { } unused)
+            throw new FormatException($"The request has a body, which selects the instances; omit either it or the query parameter '{unused}'");
+        const string expected = "expected an object with only the 'selection' of a dry run";
+        try
+        {
+            var selection = JsonSerializer.Deserialize<WorkflowSelectionView>(body.Span, SelectionJson)?.Selection;
+            if (selection is null || selection.Any(instance => instance is null)) throw new FormatException($"The body has a null; {expected}");
+            return selection.Count <= GrainQuery.MaxPageSize
+                ? [.. selection.DistinctBy(instance => instance.Id, StringComparer.Ordinal)]
+                : throw new FormatException($"The selection has {selection.Count} instances; send at most {GrainQuery.MaxPageSize} at a time");
+        }
+        catch (JsonException e)
+        {
+            throw new FormatException($"The body is invalid at {Printable.Of(e.Path ?? "$")}; {expected}", e);
+        }
+    }
 
     static BatchAction ActionOf(WorkflowRequest request)
     {
@@ -41,17 +70,28 @@ sealed partial class WorkflowsHandler
             : throw new FormatException("Specify either a filter (status, version, businessKey, startedSince or startedBefore) or all=true");
     }
 
-    async Task<List<WorkflowFailureView>> ChangeEachAsync(WorkflowRequest request, BatchAction action, List<string> ids, CancellationToken ct)
+    async Task<WorkflowBatchView> ChangeEachAsync(
+        WorkflowRequest request, BatchAction action, List<SelectedWorkflowView> selection, bool isConfirmed, CancellationToken ct)
     {
         var message = new { reason = request.Text("reason") };
-        var failures = new WorkflowFailureView?[ids.Count];
-        await Parallel.ForAsync(0, ids.Count, new ParallelOptions { MaxDegreeOfParallelism = BatchAction.Concurrency }, async (i, _) =>
+        var failures = new WorkflowFailureView?[selection.Count];
+        await Parallel.ForAsync(0, selection.Count, new ParallelOptions { MaxDegreeOfParallelism = BatchAction.Concurrency }, async (i, _) =>
         {
+            var instance = request.For(selection[i].Id);
             var failure = ct.IsCancellationRequested
                 ? Failures.NotExecuted(ErrorCode.DeadlineExceeded, "the deadline passed before this instance was reached; use a smaller limit")
-                : (await SendAsync(request.For(ids[i]), action.Method, message, ct)).Failure;
-            if (failure is not null) failures[i] = new(ids[i], failure.Code.ToString(), failure.Message, failure.Outcome.ToString());
+                : (isConfirmed ? await CheckUnchangedAsync(instance, selection[i], ct) : null)
+                    ?? (await SendAsync(instance, action.Method, message, ct)).Failure;
+            if (failure is not null) failures[i] = new(instance.Id, failure.Code.ToString(), failure.Message, failure.Outcome.ToString());
         });
-        return [.. failures.OfType<WorkflowFailureView>()];
+        return new([.. selection.Where((_, i) => failures[i] is null).Select(instance => instance.Id)], [.. failures.OfType<WorkflowFailureView>()]);
+    }
+
+    async Task<Failure?> CheckUnchangedAsync(WorkflowRequest instance, SelectedWorkflowView selected, CancellationToken ct)
+    {
+        var (json, failure) = await CallAsync(instance, "DescribeWorkflow", JsonOf(new { }), isRead: true, ct);
+        if (failure is not null) return Failures.NotExecuted(failure.Code, failure.Message);
+        var difference = selected.DifferenceFrom(WorkflowView.Of(selected.Id, json!.ToStringUtf8()));
+        return difference is null ? null : Failures.NotExecuted(ErrorCode.Conflict, difference);
     }
 }

@@ -27,6 +27,9 @@ sealed record CommandLine(string Node)
 
     public bool IsTerminal { get; init; }
 
+    /// <summary>Gets what a user does at a prompt, which returns the typed line. Without it, the command cannot prompt.</summary>
+    public Func<string>? AtPrompt { get; init; }
+
     public Dictionary<string, string> Variables { get; init; } = [];
 
     public async Task<CommandResult> RunAsync(params string[] args)
@@ -34,12 +37,15 @@ sealed record CommandLine(string Node)
         using var output = new StringWriter { NewLine = "\n" };
         using var errors = new StringWriter { NewLine = "\n" };
         using var bytes = new MemoryStream();
+        using var typed = AtPrompt is null ? null : new TypedLines(AtPrompt);
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output), Ansi = AnsiSupport.No });
         console.Profile.Width = 240;
         var ctl = new ActorCtl(output, errors, console, name => name == "ACTORCLUSTER_SEEDS" ? Node : Variables.GetValueOrDefault(name))
         {
             Bytes = (() => new MemoryStream(Input), () => bytes),
             IsForPeople = IsTerminal,
+            CanPrompt = AtPrompt is not null,
+            Input = typed,
         };
         var code = await ctl.RunAsync(args, CancellationToken.None);
         return new CommandResult(code, output + Encoding.UTF8.GetString(bytes.ToArray()), errors.ToString());
@@ -63,5 +69,10 @@ sealed record CommandLine(string Node)
         var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
         return new CommandResult(process.ExitCode, await output, await errors);
+    }
+
+    sealed class TypedLines(Func<string> type) : TextReader
+    {
+        public override string ReadLine() => type();
     }
 }

@@ -101,6 +101,36 @@ public sealed class RentalCommandsTests(RentalCluster cluster) : IClassFixture<R
     }
 
     [Fact]
+    public async Task At_a_terminal_only_the_confirmed_instances_are_changed()
+    {
+        foreach (var id in new[] { "t1", "t2" }) await StartAsync(id);
+        var declined = await PromptAsync("terminate", () => Task.FromResult("no"));
+        declined.FailedWith(ActorCtl.Failed, "  t1\n  t2\nType 'yes' to terminate these 2 instance(s)", "Nothing was changed.");
+
+        var terminated = await PromptAsync("terminate", async () =>
+        {
+            await DoneAsync("terminate", "rental", "t2");
+            foreach (var id in new[] { "t2", "t3" }) await StartAsync(id);
+            return "yes";
+        });
+        terminated.FailedWith(ActorCtl.Failed, "t2: It was skipped, because its ID has started again", "1 succeeded, and 1 failed");
+        Assert.Equal("t2\nt3\n", await DoneAsync("terminate", "rental", "--business-key", "typed", "--dry-run"));
+
+        var purged = await PromptAsync("purge", async () =>
+        {
+            (await PromptAsync("terminate", () => throw new InvalidOperationException("The command has prompted."), "--yes")).Succeeded();
+            return "yes";
+        });
+        Assert.Equal("t1: Purged the instance.\n", purged.Succeeded());
+
+        Task StartAsync(string id) => DoneAsync("start", "rental", id, "\"ann\"", "--business-key", "typed", "--reuse-id");
+
+        Task<CommandResult> PromptAsync(string action, Func<Task<string>> user, params string[] more) =>
+            (_line with { AtPrompt = () => user().GetAwaiter().GetResult() })
+                .RunAsync(["--timeout", "120", "workflow", action, "rental", "--business-key", "typed", .. more]);
+    }
+
+    [Fact]
     public async Task The_text_of_users_stays_text_in_a_terminal()
     {
         const string text = "[red]\u202eforged";

@@ -104,7 +104,7 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
         foreach (var id in ids.Append("other")) await cluster.UntilStatusAsync("refund", id, WorkflowStatus.Failed);
         await GetAsync("/refund/b1", "writer").ReturnsAsync(200, "\"message\":\"No reply.\"");
         await PostAsync("/refund?businessKey=batch&action=cancel").ReturnsAsync(200, """{"instances":[],"failures":[]}""");
-        await PostAsync($"{path}&dryRun").ReturnsAsync(200, """{"instances":["b1","b2","b3","b4","b5"],"failures":[]}""");
+        await PostAsync($"{path}&dryRun").ReturnsAsync(200, """{"instances":["b1","b2","b3","b4","b5"],"failures":[],"selection":[""");
 
         var first = await PostAsync($"{path}&limit=4", "", "writer", "Idempotency-Key: batch");
         Assert.StartsWith("""{"instances":["b1","b2","b3","b4"],"failures":[]""", first.Body);
@@ -115,6 +115,20 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
         await cluster.UntilStatusAsync("refund", "other", WorkflowStatus.Completed);
         await GetAsync("?counts").ReturnsAsync(200, """{"workflow":"refund","counts":{"NotStarted":0,"Running":0,"Paused":0,"Completed":6,""");
         await GetAsync("?counts", "labels").ReturnsAsync(200, """{"workflows":[],"counts":[]}""");
+    }
+
+    [Fact]
+    public async Task The_selection_of_a_dry_run_changes_no_other_instance()
+    {
+        foreach (var id in new[] { "c1", "c2", "c3" }) await PostAsync($"/rental/{id}/start?businessKey=confirmed", "\"ann\"").ReturnsAsync(200);
+        var selection = JsonElement.Parse((await PostAsync("/rental?action=terminate&businessKey=confirmed&dryRun")).Body).GetProperty("selection");
+        foreach (var id in new[] { "c2", "c3" }) await PostAsync($"/rental/{id}/terminate").ReturnsAsync(200);
+        foreach (var id in new[] { "c3", "c4" }) await PostAsync($"/rental/{id}/start?businessKey=confirmed&reuseId", "\"bob\"").ReturnsAsync(200);
+
+        var reply = await PostAsync("/rental?action=terminate", $$"""{"selection":{{selection}}}""");
+
+        Assert.Matches("""^{"instances":\["c1"\],"failures":.*"c2".*from Running to Terminated.*"c3".*has started again""", reply.Body);
+        foreach (var id in new[] { "c3", "c4" }) await GetAsync($"/rental/{id}").ReturnsAsync(200, "Running");
     }
 
     [Fact]
@@ -164,6 +178,11 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
     [InlineData("/rental?action=cancel&all=true&version=1", "", 400, "either a filter")]
     [InlineData("/rental?action=cancel&status=&version=1", "", 400, "is empty")]
     [InlineData("/rental?action=cancel&all=true", """{"dryRun":true}""", 400, "has a body")]
+    [InlineData("/rental?action=cancel&dryRun", """{"selection":[]}""", 400, "'dryRun'")]
+    [InlineData("/rental?action=cancel", """{"selection":[],"dryRun":true}""", 400, "only the 'selection'")]
+    [InlineData("/rental?action=cancel", """{"selection":[{"id":"a"}]}""", 400, "only the 'selection'")]
+    [InlineData("/rental?action=cancel", """{"selection":[null]}""", 400, "has a null")]
+    [InlineData("/rental?action=cancel", """{"selection":[{"id":"a","status":null,"startedMs":1}]}""", 400, "null")]
     [InlineData("/rental?action=cancel&all=true&reason=a", "", 400, "only to the action terminate")]
     [InlineData("/rental?action=retry&status=running", "", 400, "expected Failed")]
     [InlineData("/rental?action=delete&all=true", "", 400, "expected cancel")]
