@@ -156,7 +156,7 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
         await page.ClickAsync("nav a[data-view=search]");
         await page.ClickAsync("#found a");
         await window.ShowsAsync("#state", "4711");
-        Assert.Equal(["Refresh"], await page.Locator("#grain button").AllTextContentsAsync());
+        Assert.Equal(["Refresh", "Call a method"], await page.Locator("#grain button").AllTextContentsAsync());
         Assert.Equal(["counter"], await page.Locator("#search option").AllTextContentsAsync());
         await page.ClickAsync("nav a[data-view=deployment]");
         await window.ShowsAsync("#deployed-nodes", "n1");

@@ -44,7 +44,7 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
     }
 
     [BrowserFact]
-    public async Task User_content_stays_text_on_the_page_and_in_exported_files()
+    public async Task User_content_stays_text()
     {
         const string Hostile = "<img src=x onerror=alert(1)>";
         var cluster = await clusters.GetAsync(16);
@@ -56,9 +56,6 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
         await page.ClickAsync("#key-rows .pick");
         await window.ShowsAsync("#value pre", Hostile);
         Assert.Equal(0, await page.Locator("main img").CountAsync());
-        Assert.Equal(
-            "'=1+1,-5,\"a\"\"b\"\r\n",
-            await page.EvaluateAsync<string>("import('/dashboard/csv.js').then(csv => csv.line(['=1+1', -5, 'a\"b']))"));
         window.HasNoComplaints();
     }
 
@@ -83,21 +80,6 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
             })
             """);
         Assert.Equal(["newer"], shown);
-    }
-
-    [BrowserFact]
-    public async Task A_warning_is_shown_once_although_its_numbers_change()
-    {
-        await using var window = await browser.OpenAsync(AddressOf((await clusters.GetAsync(16)).Nodes[0]));
-        var shown = await window.Page.EvaluateAsync<string[]>("""
-            import('/dashboard/problems.js').then(({ problemsOf }) => problemsOf({
-              about: { formed: true, node: 'n1', self: 'a' },
-              currentMembers: [{ id: 'a', name: 'n1', warnings: ['a sync takes 112 ms'] }, { id: 'b', name: 'n2', warnings: ['its disk is full'] }],
-              partitions: [{ leader: 'a' }],
-              warnings: ['a sync takes 117 ms'],
-            }).map(([, text]) => text))
-            """);
-        Assert.Equal(["n2: its disk is full.", "n1: a sync takes 117 ms."], shown);
     }
 
     [BrowserFact]

@@ -1,13 +1,20 @@
 // The Access view, in which operators create, rotate and revoke tokens.
-import { ask, bodyOf, send } from './api.js';
+import { ask, newestOnly, segment, send } from './api.js';
+import { Change } from './change.js';
+import { decide } from './dialog.js';
 import { $, h, LiveTable, say } from './dom.js';
-import { decide } from './operator.js';
+import { action, code } from './parts.js';
+import { announceOutcome, markRead, visit } from './visit.js';
 import { day, list } from './words.js';
 
-const place = name => `v1/tokens/${encodeURIComponent(name)}`;
-const choice = (text, click) => h('button', { type: 'button', class: 'quiet small', click }, text);
+const place = name => `v1/tokens/${segment(name)}`;
+const unseen = 'The request succeeded after you had left, so the secret was not shown. Rotate the token to get another one.';
 
 export class Access {
+  #newest = newestOnly();
+
+  /** The elements that show new secrets, by token. The cluster does not store a secret, so each stays until the user leaves. */
+  #secrets = new Map();
   #rows = new LiveTable($('#tokens'), t => t.name, [
     { name: 'Token', cell: t => t.name },
     { name: 'Role', cell: t => t.role },
@@ -15,40 +22,60 @@ export class Access {
     { name: 'Last used', cell: t => t.usedMs ? day(t.usedMs) : 'never' },
     { name: 'Expires', cell: t => t.expiresMs ? day(t.expiresMs) : 'never' },
     { name: 'Actions', class: 'choices', cell: t => t.name, make: name => [
-      choice('Rotate', () => this.#change(`Rotate ${name}? The old secret stops working immediately.`, 'POST', name)),
-      choice('Revoke', () => this.#change(`Revoke ${name}? Requests that use this token will be rejected.`, 'DELETE', name)),
+      action('Rotate', () => this.#change(`Rotate ${name}? The old secret stops working immediately.`, 'POST', name, unseen)),
+      action('Revoke', () => this.#change(`Revoke ${name}? Requests that use this token will be rejected.`, 'DELETE', name)),
     ] },
   ]);
 
   constructor() {
-    $('#new-token').addEventListener('submit', async event => {
+    $('#new-token').addEventListener('submit', event => {
       event.preventDefault();
-      const { name, role, scope, only, rate, expires } = event.target.elements;
-      const wanted = { role: role.value, [scope.value]: only.value, rate: rate.value, expires: expires.value };
-      const answer = await send('PUT', place(name.value), wanted).catch(() => undefined);
-      if (answer?.ok) event.target.reset();
-      await this.#showResult(answer);
+      this.#create(event.target);
     });
+    // Back can restore a page that the user has left for another site.
+    addEventListener('pagehide', () => this.leave());
   }
 
   async enter() {
     try {
-      this.#rows.show((await ask('v1/tokens')).tokens);
+      this.#rows.show((await this.#newest(ask('v1/tokens'))).tokens);
+      markRead('access');
     } catch (error) {
+      this.#rows.show([]);
       say($('#access-said'), error.message);
     }
   }
 
-  #change(question, method, name) {
-    decide(question, () => send(method, place(name)), answer => this.#showResult(answer));
+  leave() {
+    this.#secrets.clear();
+    $('#token-text').replaceChildren();
+    say($('#access-said'), '');
   }
 
-  /** Shows the result of a change. A token's secret is shown only once, because the cluster does not store it. */
-  async #showResult(answer) {
-    const { token, message } = await bodyOf(answer);
-    say($('#access-said'), message ?? (token ? 'Copy this token now. It will not be shown again:' : ''));
-    say($('#token-text'), token ?? '');
-    $('#token-text').hidden = !token;
+  async #create(form) {
+    const { name: { value: name }, role, scope, only, rate, expires } = form.elements;
+    const wanted = { role: role.value, [scope.value]: only.value, rate: rate.value, expires: expires.value };
+    const [left, button] = [visit(), form.querySelector('button')];
+    button.disabled = true;
+    const { text, problem, isUncertain } = await new Change().send(() => send('PUT', place(name), wanted));
+    button.disabled = false;
+    if (!problem) form.reset();
+    if (left.aborted) return announceOutcome(`Create ${name}:`, problem ?? unseen);
+    if (!problem) return this.#showResult(name, text);
+    say($('#access-said'), isUncertain ? `${problem} If the token is listed, rotate it to get a secret.` : problem);
     await this.enter();
+  }
+
+  #change(question, method, name, late) {
+    decide(question, () => send(method, place(name)), text => this.#showResult(name, text), { late });
+  }
+
+  #showResult(name, text) {
+    const { token } = JSON.parse(text);
+    this.#secrets.delete(name);
+    if (token) this.#secrets.set(name, [h('p', { class: 'said' }, `Copy the secret of ${name} now. It will not be shown again:`), code(token)]);
+    $('#token-text').replaceChildren(...[...this.#secrets.values()].flat());
+    say($('#access-said'), '');
+    return this.enter();
   }
 }

@@ -13,9 +13,12 @@ export function address(path, parameters = {}) {
   return url;
 }
 
+/** A dialog cannot be closed while it waits, so a request to a stalled node must end. */
+const timeoutMs = 120e3;
+
 /** Sends a request. The header shows the node that its own page sent it, and the public URL behind a reverse proxy. */
 export const send = (method, path, parameters, headers, body) =>
-  fetch(address(path, parameters), { method, body, headers: { ...headers, 'X-Dashboard-Url': root.href } });
+  fetch(address(path, parameters), { method, body, headers: { ...headers, 'X-Dashboard-Url': root.href }, signal: AbortSignal.timeout(timeoutMs) });
 
 /** Returns the JSON of a response. If there is no response, or a proxy sent its own error page, the result has only a message. */
 export async function bodyOf(response) {
@@ -33,8 +36,8 @@ export async function ask(path, parameters) {
   }
   if (answer.status === 401) location.reload(); // the token is no longer valid; reloading shows the sign-in form
   const text = await answer.text();
-  const content = text.startsWith('{') || text.startsWith('[') ? read(text) : {};
-  if (!answer.ok) throw new Error(content.message ?? `The node returned status ${answer.status}.`);
+  const content = text.startsWith('{') || text.startsWith('[') ? parse(text) : {};
+  if (!answer.ok) throw Object.assign(new Error(content.message ?? `The node returned status ${answer.status}.`), { status: answer.status });
   return content;
 }
 
@@ -50,7 +53,8 @@ export function newestOnly() {
   });
 }
 
-const read = text => JSON.parse(text, exactly);
+/** Parses JSON without rounding its numbers. */
+export const parse = text => JSON.parse(text, exactly);
 
 /** Indents JSON without parsing it into values, which would round numbers, reorder members and drop repeated ones. */
 export function indent(text) {

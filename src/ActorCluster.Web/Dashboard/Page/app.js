@@ -15,6 +15,7 @@ import { signedIn } from './session.js';
 import { follow } from './stream.js';
 import { Tables } from './tables.js';
 import { Topics } from './topics.js';
+import { beginVisit } from './visit.js';
 import { day } from './words.js';
 import { Workflow } from './workflow.js';
 import { Workflows } from './workflows.js';
@@ -44,6 +45,7 @@ function enter() {
     $('#main').focus({ preventScroll: true });
     scrollTo(0, 0);
   }
+  beginVisit();
   views[before]?.leave?.();
   views[view].enter?.(new URLSearchParams(query));
   show();

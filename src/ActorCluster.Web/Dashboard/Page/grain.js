@@ -1,10 +1,13 @@
-// Inspects and repairs one grain. Nothing here activates it, so it also works for a grain that cannot activate.
-import { ask, newestOnly, segment, send } from './api.js';
+// Inspects and repairs one grain. Only a call activates it, so the rest also works for a grain that cannot activate.
+import { ask, indent, newestOnly, segment, send } from './api.js';
 import { collectionsCard } from './collections.js';
+import { decide } from './dialog.js';
 import { $, h, say } from './dom.js';
-import { decide, mayRepair } from './operator.js';
-import { action, card, code, facts, grainLink, hashOf, kindLink, note, stackTrace, table } from './parts.js';
+import { callMethod } from './grain-call.js';
+import { mayRepair } from './operator.js';
+import { action, card, code, exclusive, facts, grainLink, hashOf, kindLink, note, stackTrace, table } from './parts.js';
 import { stateEditor } from './state-editor.js';
+import { markRead, visit } from './visit.js';
 import { bytes, count, day, methodName, span, truncate } from './words.js';
 
 const callOf = call => [methodName(call.method), h('small', { class: 'mono' }, truncate(JSON.stringify(call.arguments ?? undefined) ?? ''))];
@@ -15,6 +18,9 @@ export class Grain {
   #kind;
   #identity;
 
+  /** The open editor of the state. It stays when the rest of the page is read again. */
+  #editor;
+
   get #name() { return `${this.#kind}/${this.#identity}`; }
 
   get #path() { return `v1/kinds/${segment(this.#kind)}/grains/${segment(this.#identity)}`; }
@@ -22,7 +28,8 @@ export class Grain {
   enter(parameters) {
     [this.#kind, this.#identity] = [parameters.get('kind') ?? '', parameters.get('identity') ?? ''];
     $('#grain h1').replaceChildren(h('a', { href: hashOf('grains') }, 'Grains'), ' / ', kindLink(this.#kind), ' / ', h('bdi', {}, this.#identity));
-    for (const id of ['#grain-cards', '#grain-actions', '#grain-said']) $(id).replaceChildren();
+    for (const id of ['#grain-cards', '#grain-actions', '#grain-said', '#grain-reply']) $(id).replaceChildren();
+    this.#editor = undefined;
     return this.#load();
   }
 
@@ -35,13 +42,14 @@ export class Grain {
       $('#grain-actions').replaceChildren(refresh);
       return this.#say(`${done} ${error.message}`.trim(), false);
     }
-    $('#grain-actions').replaceChildren(refresh, ...mayRepair()
+    $('#grain-actions').replaceChildren(refresh, this.#opener('Call a method', () => this.#call()), ...mayRepair()
       ? [this.#repair('Deactivate', `Deactivate ${this.#name}? The next call loads it again.`, 'POST', () => 'deactivate', 'The grain was deactivated.')]
       : []);
     $('#grain-cards').replaceChildren(
       h('div', {}, this.#stateCard(grain), exceptionCard(grain), collectionsCard(this.#path, grain.collections), this.#remindersCard(grain), sendsCard(grain), lettersCard(grain)),
       detailsCard(grain, place));
     this.#say(done, true);
+    markRead('grain');
   }
 
   /** A kind that no node hosts has no placement, but its stored grains can still be inspected. */
@@ -55,30 +63,45 @@ export class Grain {
     say($('#grain-said'), text);
   }
 
-  /** The button keeps the grain's path, so that a dialog that is still open after navigation changes the grain that it names. */
   #repair(text, question, method, target, done, parameters) {
-    const path = this.#path;
-    return action(text, () => decide(question, () => send(method, `${path}/${target()}`, parameters), () => this.#load(done)));
+    return action(text, () => decide(question, once => send(method, `${this.#path}/${target()}`, parameters, once), () => this.#load(done)));
+  }
+
+  /** Returns a button that must read something before it opens a form. */
+  #opener(text, open) {
+    const left = visit();
+    return action(text, exclusive(() => open(left).catch(error => left.aborted || this.#say(error.message, false))));
+  }
+
+  #call() {
+    return callMethod(this.#kind, this.#identity, (method, reply) => {
+      $('#grain-reply').replaceChildren(card(`Reply of ${method}`, code(indent(reply || 'null'))));
+      return this.#load();
+    });
+  }
+
+  async #edit(grain, left) {
+    const close = done => {
+      this.#editor = undefined;
+      editor.inert = true;
+      return this.#load(done);
+    };
+    const editor = await stateEditor(this.#path, grain, () => close('The state was replaced.'), () => close());
+    if (left.aborted || this.#editor) return;
+    $('#state').replaceWith(this.#editor = editor);
+    editor.elements.state.focus();
   }
 
   #stateCard(grain) {
+    if (this.#editor) return card('State', this.#editor);
     const version = JSON.stringify(grain.version);
     const shown = h('div', { id: 'state' },
       grain.stateError ? h('p', { class: 'notice bad' }, grain.stateError) : null,
       grain.state != null ? code(JSON.stringify(grain.state, null, 2))
         : grain.stateBase64 ? code(`Base64: ${grain.stateBase64}`) : note('This grain has no stored state.'));
-    const edit = async () => {
-      try {
-        const editor = await stateEditor(this.#path, grain, () => this.#load('The state was replaced.'), () => editor.replaceWith(shown));
-        shown.replaceWith(editor);
-        editor.elements.state.focus();
-      } catch (error) {
-        this.#say(error.message, false);
-      }
-    };
     const question = `Delete ${this.#name} with its state, collections and reminders? This cannot be undone.`;
     if (mayRepair()) {
-      shown.append(h('div', { class: 'buttons' }, action('Edit state', edit),
+      shown.append(h('div', { class: 'buttons' }, this.#opener('Edit state', left => this.#edit(grain, left)),
         grain.version ? this.#repair('Delete state', question, 'DELETE', () => 'state', 'The state was deleted.', { version }) : null));
     }
     return card('State', shown);
@@ -86,8 +109,8 @@ export class Grain {
 
   #remindersCard({ reminders }) {
     const actions = ({ name }) => [
-      this.#repair('Fire now', `Fire the reminder “${name}” now?`, 'POST', () => `reminders/${segment(name)}/fire`, 'The reminder is due now.'),
-      this.#repair('Cancel', `Cancel the reminder “${name}”?`, 'DELETE', () => `reminders/${segment(name)}`, 'The reminder was canceled.'),
+      this.#repair('Fire now', `Fire the reminder “${name}” of ${this.#name} now?`, 'POST', () => `reminders/${segment(name)}/fire`, 'The reminder is due now.'),
+      this.#repair('Cancel', `Cancel the reminder “${name}” of ${this.#name}?`, 'DELETE', () => `reminders/${segment(name)}`, 'The reminder was canceled.'),
     ];
     return listCard('Reminders', reminders, [
       ['Name', reminder => reminder.name],

@@ -1,9 +1,13 @@
 import { ask, indent, newestOnly } from './api.js';
-import { save } from './csv.js';
+import { saveAll } from './csv.js';
 import { $, h, LiveTable, say } from './dom.js';
+import { editKey, fromBase64 } from './key-editor.js';
+import { LiveList } from './live-list.js';
+import { mayWrite } from './operator.js';
+import { action, exclusive } from './parts.js';
 import { bytes, count, counted, span } from './words.js';
 
-const page = 100;
+const readPage = (prefix, after, limit) => ask('v1/kv/', { prefix, after, limit, keys: 'true' });
 
 /** The maximum number of characters shown. Longer text makes browsers slow. */
 const shown = 64 * 1024;
@@ -16,15 +20,15 @@ const formats = {
 
 export class Keys {
   #items = [];
-  #next;
   #prefix = '';
+
+  /** The selected key, with the version whose value is shown and the format that the user has chosen. */
   #open;
-  #listed = newestOnly();
   #opened = newestOnly();
   #form = $('#list-keys');
-  #more = $('#more-keys');
+  #list = new LiveList($('#more-keys'), list => this.#show(list));
   #rows = new LiveTable($('#key-rows'), item => item.key, [
-    { name: 'Key', cell: item => [item.key, item.key === this.#open], make: ([key, isOpen]) => h('button', { type: 'button', class: 'pick mono', 'aria-pressed': String(isOpen), click: () => this.#show(key) }, key) },
+    { name: 'Key', cell: item => [item.key, item.key === this.#open?.key], make: ([key, isOpen]) => h('button', { type: 'button', class: 'pick mono', 'aria-pressed': String(isOpen), click: () => this.#select(key) }, key) },
     { name: 'Version', class: 'number', cell: item => count(item.version) },
     { name: 'Expires in', class: 'number', cell: item => item.ttlMs === undefined ? '' : span(item.ttlMs) },
   ]);
@@ -33,52 +37,65 @@ export class Keys {
     this.#form.addEventListener('submit', event => {
       event.preventDefault();
       this.#prefix = this.#form.elements.prefix.value;
-      this.#list();
+      this.enter();
     });
-    this.#more.addEventListener('click', () => this.#list(this.#next));
-    this.#form.elements.csv.addEventListener('click', () => save('keys', ['key', 'version', 'ttlMs'], this.#items.map(i => [i.key, i.version, i.ttlMs])));
+    this.#form.elements.csv.addEventListener('click', exclusive(() => {
+      const [prefix, columns] = [this.#prefix, ['key', 'version', 'ttlMs']];
+      return saveAll($('#keys-report'), 'keys', after => readPage(prefix, after, 1000), () => ({ columns, rowOf: item => columns.map(name => item[name]) }));
+    }));
   }
 
-  enter() { if (this.#items.length === 0) this.#list(); }
-
-  async #list(after) {
-    const said = $('#keys-said');
-    try {
-      const { items, next } = await this.#listed(ask('v1/kv/', { prefix: this.#prefix, after, limit: page, keys: 'true' }));
-      this.#items = after === undefined ? items : [...this.#items, ...items];
-      this.#next = next;
-      say(said, this.#items.length > 0 ? `${counted(this.#items.length, 'key')}${next === undefined ? '' : ', and more'}` : this.#prefix ? 'No key has this prefix.' : 'There are no keys yet.');
-    } catch (error) {
-      say(said, error.message);
-    }
-    this.#more.hidden = this.#next === undefined;
-    this.#form.elements.csv.hidden = this.#items.length === 0;
-    this.#rows.show(this.#items);
+  enter() {
+    const prefix = this.#prefix;
+    this.#open = undefined;
+    $('#value').replaceChildren();
+    this.#list.start(after => readPage(prefix, after, 100));
   }
 
-  async #show(key) {
-    this.#open = key;
+  leave() { this.#list.stop(); }
+
+  #show({ items, first, hasMore, error }) {
+    const none = this.#prefix ? 'No key has this prefix.' : 'There are no keys yet.';
+    say($('#keys-said'), error?.message ?? (items.length > 0 ? `${counted(items.length, 'key')}${hasMore ? ', and more' : ''}` : first ? none : ''));
+    this.#form.elements.csv.hidden = items.length === 0;
+    this.#rows.show(this.#items = items);
+    const open = this.#open;
+    if (open && !open.isReading && (!open.version || open.version !== JSON.stringify(items.find(item => item.key === open.key)?.version))) this.#read(open);
+  }
+
+  async #select(key) {
+    this.#open = { key };
     this.#rows.show(this.#items);
-    const place = $('#value');
+    $('#value').replaceChildren();
+    await this.#read(this.#open);
+    $('#value').focus({ preventScroll: innerWidth > 1000 });
+  }
+
+  async #read(open) {
+    let content, version;
+    open.isReading = true;
     try {
       // The value is read through a list request, because a browser would resolve a key such as ".." in a path.
-      const { items: [item] } = await this.#opened(ask('v1/kv/', { prefix: key, limit: 1 }));
-      if (item?.key !== key) place.replaceChildren(h('p', {}, 'This key no longer exists.'));
-      else place.replaceChildren(...valueOf(item));
+      const { items: [item] } = await this.#opened(ask('v1/kv/', { prefix: open.key, limit: 1 }));
+      if (item?.key !== open.key) throw new Error('This key no longer exists.');
+      version = JSON.stringify(item.version);
+      content = valueOf(item, open, () => editKey(item, () => this.#list.refresh()));
     } catch (error) {
-      place.replaceChildren(h('p', {}, error.message));
+      content = [h('p', {}, error.message)];
     }
-    place.focus({ preventScroll: innerWidth > 1000 });
+    if (open === this.#open && (!version || version !== open.version)) $('#value').replaceChildren(...content);
+    [open.version, open.isReading] = [version, false];
   }
 }
 
-function valueOf(item) {
-  const content = item.base64 === undefined ? new TextEncoder().encode(item.value) : Uint8Array.from(atob(item.base64), c => c.charCodeAt(0));
+function valueOf(item, open, edit) {
+  const content = item.base64 === undefined ? new TextEncoder().encode(item.value) : fromBase64(item.base64);
   const text = h('pre', { tabindex: '0' });
-  const buttons = Object.keys(formats).map(name => h('button', { type: 'button', class: 'quiet', click: () => choose(name) }, name));
+  const buttons = Object.keys(formats).map(name => h('button', { type: 'button', class: 'quiet', click: () => choose(open.format = name) }, name));
   const facts = [['Key', item.key], ['Size', bytes(content.length)], ['Type', item.contentType], ['Version', count(item.version)]].filter(([, fact]) => fact);
-  choose(item.base64 !== undefined ? 'Hex' : isJson(content) ? 'JSON' : 'Text');
-  return [h('dl', { class: 'facts' }, ...facts.flatMap(([name, fact]) => [h('dt', {}, name), h('dd', {}, fact)])), h('div', { class: 'formats', role: 'group', 'aria-label': 'Display format' }, ...buttons), text];
+  choose(open.format ?? (item.base64 !== undefined ? 'Hex' : isJson(content) ? 'JSON' : 'Text'));
+  const actions = h('div', { class: 'buttons' }, mayWrite() ? action('Edit value', edit) : null);
+  return [h('dl', { class: 'facts' }, ...facts.flatMap(([name, fact]) => [h('dt', {}, name), h('dd', {}, fact)])), h('div', { class: 'formats', role: 'group', 'aria-label': 'Display format' }, ...buttons), text, actions];
 
   function choose(format) {
     for (const button of buttons) button.setAttribute('aria-pressed', String(button.textContent === format));

@@ -10,14 +10,28 @@ export class PartitionMap {
   #place = $('#map .rows');
   #detail = $('#map-detail');
   #cluster;
+
+  /** The buttons belong to the partition that was clicked or focused, because the pointer crosses other tiles on its way to them. */
   #chosen;
+  #pointed;
+  #marked;
 
   constructor() {
-    const choose = event => {
+    const groupOf = event => {
       const tile = event.target.closest('.tile');
-      if (tile) this.#choose(Number(tile.dataset.group));
+      return tile ? Number(tile.dataset.group) : undefined;
     };
-    this.#place.addEventListener('pointerover', choose);
+    const point = group => {
+      this.#pointed = group;
+      this.#explain();
+    };
+    const choose = event => {
+      this.#chosen = groupOf(event) ?? this.#chosen;
+      point(undefined);
+    };
+    this.#place.addEventListener('pointerover', event => point(groupOf(event)));
+    this.#place.addEventListener('pointerleave', () => point(undefined));
+    this.#place.addEventListener('click', choose);
     this.#place.addEventListener('focusin', choose);
     this.#place.addEventListener('keydown', event => this.#move(event));
   }
@@ -43,7 +57,7 @@ export class PartitionMap {
       const role = this.#cluster.roleOf(group, replica);
       if (tile.role_ !== role) {
         tile.role_ = role;
-        tile.className = `tile ${role}${group.id === this.#chosen ? ' same' : ''}`;
+        tile.className = `tile ${role}${group.id === this.#marked ? ' same' : ''}`;
         tile.setAttribute('aria-label', `Partition ${group.partition}: ${this.#cluster.nameOf(member)} ${words[role]}`);
       }
       return tile;
@@ -55,22 +69,25 @@ export class PartitionMap {
     return row.element;
   }
 
-  #choose(group) {
-    if (group === this.#chosen) return;
+  #mark(group) {
+    if (group === this.#marked) return;
     for (const tile of this.#place.querySelectorAll('.same')) tile.classList.remove('same');
     for (const tile of this.#place.querySelectorAll(`[data-group="${group}"]`)) tile.classList.add('same');
-    this.#chosen = group;
-    this.#explain();
+    this.#marked = group;
   }
 
+  #followersOf(group) { return group.replicas.map(r => r[0]).filter(m => m !== group.leader).map(m => this.#cluster.nameOf(m)); }
+
   #explain() {
-    const group = this.#cluster.groups.get(this.#chosen);
-    if (!group) return say(this.#detail, 'Point at a partition to see its replicas.');
-    const others = group.replicas.map(r => r[0]).filter(m => m !== group.leader).map(m => this.#cluster.nameOf(m));
+    const chosen = this.#cluster?.groups.get(this.#chosen);
+    fill($('#map-choices'), chosen && [chosen.partition, this.#followersOf(chosen)], facts => facts ? leadersFor(...facts) : []);
+    const group = this.#cluster?.groups.get(this.#pointed) ?? chosen;
+    this.#mark(group?.id);
+    if (!group) return say(this.#detail, 'Point at a partition to see its replicas, or click it to select it.');
+    const others = this.#followersOf(group);
     const leader = group.leader ? `${this.#cluster.nameOf(group.leader)} leads in term ${group.term}` : 'no leader';
     say(this.#detail, [`Partition ${group.partition}: ${leader}`, others.length && `${list(others)} ${others.length > 1 ? 'follow' : 'follows'}`, group.bytes && bytes(group.bytes), group.underWay]
       .filter(Boolean).join(' · '));
-    fill($('#map-choices'), [group.partition, others], ([partition, others]) => leadersFor(partition, others));
   }
 
   /** The map is a single tab stop. The arrow keys move between tiles. */

@@ -14,6 +14,22 @@ export const grainLink = (kind, identity, text = `${kind}/${identity}`) => h('a'
 
 export const action = (text, click) => h('button', { type: 'button', class: 'quiet small', click }, text);
 
+/** Wraps an asynchronous click handler, so that neither a double click nor a click before it has finished runs it again. */
+export function exclusive(click) {
+  let isBusy = false;
+  return async event => {
+    if (isBusy || event.detail > 1) return;
+    isBusy = true;
+    try {
+      await click();
+    } finally {
+      isBusy = false;
+    }
+  };
+}
+
+export const textArea = (text, rows = Math.min(16, text.split('\n').length + 2)) => h('textarea', { class: 'mono', rows, spellcheck: 'false' }, text);
+
 export const code = text => h('pre', { tabindex: 0 }, text);
 
 export const note = text => h('p', { class: 'empty' }, text);

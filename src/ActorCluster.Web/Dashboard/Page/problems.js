@@ -15,12 +15,24 @@ export function problemsOf(cluster) {
   if (leaderless.length > 0) add('bad', `${leaderless.length > 1 ? 'Partitions' : 'Partition'} ${list(leaderless.map(String))} ${leaderless.length > 1 ? 'have' : 'has'} no leader. Requests for the affected keys and grains must wait.`);
   if (about.loss) add('bad', `${about.loss}. Start the lost member or a new one.`);
   if (about.formed && partitions.length === 0) add('warn', 'This node does not know the partitions yet.');
-  // Every member also reports the loss as a warning.
-  const others = warnings => (warnings ?? []).filter(warning => warning !== about.loss);
   // This node's warnings also arrive in its member row, measured at a different time, so that row is skipped.
-  for (const m of members.filter(m => m.id !== about.self)) for (const warning of others(m.warnings)) add('warn', `${m.name}: ${warning}.`);
+  const reports = [...members.filter(m => m.id !== about.self), { name: about.node, warnings: cluster.warnings }];
+  // Every member also reports the loss as a warning.
+  const warnings = reports.flatMap(({ name, warnings = [] }) => warnings.filter(text => text !== about.loss).map(text => ({ name, text })));
+  for (const alike of Map.groupBy(warnings, ({ text }) => text.replace(figures, '#')).values()) add('warn', merged(alike));
   // A member at the other end of a cut link cannot send its warnings, but its fitness arrives by gossip.
   for (const m of members.filter(m => m.impaired && !m.answers)) add('warn', `${m.name} is impaired: ${m.impaired}.`);
-  for (const warning of others(cluster.warnings)) add('warn', `${about.node}: ${warning}.`);
   return problems;
+}
+
+const figures = /\d+(?:[.,]\d+)*/g;
+
+/** Shows a warning of several members once. Each member measures at its own time, so the figures that differ follow its name. */
+function merged(alike) {
+  alike.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  const { text } = alike[0], shown = text.match(figures) ?? [];
+  const same = alike.filter(warning => warning.text === text).map(({ name }) => name);
+  const others = alike.filter(warning => warning.text !== text)
+    .map(other => `${other.name} (${(other.text.match(figures) ?? []).filter((figure, i) => figure !== shown[i]).join(', ')})`);
+  return `${list(same)}: ${text}.${others.length > 0 ? ` Also on ${list(others)}.` : ''}`;
 }

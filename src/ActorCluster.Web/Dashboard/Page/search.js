@@ -1,14 +1,29 @@
 // Lists, counts and queries the stored grains of a kind, without activating them.
 import { ask, segment } from './api.js';
+import { saveAll } from './csv.js';
 import { $, fill, h, LiveTable, say } from './dom.js';
-import { grainLink, hashOf } from './parts.js';
+import { exclusive, grainLink, hashOf } from './parts.js';
 import { Poll } from './poll.js';
+import { markRead } from './visit.js';
 import { bytes, count, counted, truncate } from './words.js';
 
 const pageSize = 25;
 
 /** Each request examines a bounded number of grains. One click sends at most this many, so that a scan ends unless the user continues it. */
 const maxRequests = 10;
+
+/** A list of active grains has no states. */
+const isActive = ({ query }) => /^\s*\$active\b/i.test(query.filter);
+
+const readPage = (search, after, limit) => ask(`${search.path}/grains`, { ...search.query, state: !isActive(search), 'enum-names': true, limit, after });
+
+function save(search) {
+  const columns = ['identity', 'version', 'bytes', ...isActive(search) ? [] : ['state', 'stateError']];
+  return saveAll(
+    $('#search-report'), search.kind,
+    after => readPage(search, after, 1000).then(({ grains, next }) => ({ items: grains, next })),
+    () => ({ columns, rowOf: grain => columns.map(name => grain[name]) }));
+}
 
 export class Search {
   #form = $('#search-grains');
@@ -37,6 +52,7 @@ export class Search {
       location.hash = hashOf('grain', { kind: kind.value, identity: event.target.elements.identity.value });
     });
     $('#more-grains').addEventListener('click', () => this.#list(this.#search));
+    $('#save-grains').addEventListener('click', exclusive(() => save(this.#search)));
     $('#count-on').addEventListener('click', () => this.#count(this.#search));
   }
 
@@ -85,7 +101,7 @@ export class Search {
     const wanted = search.grains.length + pageSize;
     try {
       for (let i = 0; i < maxRequests && search === this.#search; i++) {
-        const page = await ask(`${search.path}/grains`, { ...search.query, state: true, 'enum-names': true, limit: wanted - search.grains.length, after: search.next });
+        const page = await readPage(search, search.next, wanted - search.grains.length);
         search.grains.push(...page.grains.map(({ state, stateError, ...grain }) =>
           ({ ...grain, isBroken: Boolean(stateError), preview: truncate(stateError ?? JSON.stringify(state) ?? '') })));
         search.next = page.next ?? undefined;
@@ -95,7 +111,8 @@ export class Search {
       this.#show(search, error.message, true);
       return false;
     }
-    this.#show(search, search.grains.length > 0 ? '' : search.next ? 'No grain has matched so far.' : 'No stored grain matches.');
+    this.#show(search, search.grains.length > 0 ? '' : search.next ? 'No grain has matched so far.' : `No ${isActive(search) ? 'active' : 'stored'} grain matches.`);
+    markRead('search');
     return true;
   }
 
@@ -120,6 +137,7 @@ export class Search {
     this.#rows.show(search.grains);
     $('#found').parentElement.hidden = search.grains.length === 0;
     $('#more-grains').hidden = !search.next;
+    $('#save-grains').hidden = search.grains.length === 0 && !search.next;
     $('#search-said').classList.toggle('bad', isError);
     say($('#search-said'), message);
   }

@@ -1,99 +1,105 @@
-import { ask, newestOnly, segment } from './api.js';
-import { save } from './csv.js';
-import { $, h, LiveTable, say } from './dom.js';
+import { ask, segment } from './api.js';
+import { saveAll } from './csv.js';
+import { $, fill, h, LiveTable, say } from './dom.js';
+import { attribute, editItem, textOf } from './item-editor.js';
+import { LiveList } from './live-list.js';
+import { mayWrite } from './operator.js';
+import { action, exclusive } from './parts.js';
 import { counted } from './words.js';
 
 export class Tables {
   #form = $('#query');
-  #more = $('#more-items');
-  #keys = [];
-  #items = [];
-  #next;
-  #request;
-  #described = newestOnly();
-  #queried = newestOnly();
+  #list = new LiveList($('#more-items'), list => this.#show(list));
+
+  /** The table and the key that were submitted. The form may have been edited since. */
+  #query = {};
+  #rows;
+  #layout;
 
   constructor() {
-    this.#form.elements.table.addEventListener('change', () => {
-      this.#form.elements.partitionKey.value = this.#form.elements.prefix.value = '';
-      this.#choose();
-    });
+    const { table, partitionKey, prefix, csv } = this.#form.elements;
+    table.addEventListener('change', () => this.#choose(table.value));
     this.#form.addEventListener('submit', event => {
       event.preventDefault();
-      this.#query();
+      this.#start({ table: table.value, partitionKey: partitionKey.value, prefix: prefix.parentElement.hidden ? '' : prefix.value });
     });
-    this.#more.addEventListener('click', () => this.#query(this.#next));
-    this.#form.elements.csv.addEventListener('click', () => save(this.#form.elements.table.value, this.#columns, this.#items.map(item => this.#columns.map(name => attribute(item, name)))));
+    csv.addEventListener('click', exclusive(() => {
+      const query = { ...this.#query };
+      return saveAll($('#tables-report'), query.table, from => readItems(query, from, 1000), items => {
+        const columns = columnsOf(query.keys, items);
+        return { columns, rowOf: item => columns.map(name => attribute(item, name)) };
+      });
+    }));
   }
 
-  async enter() {
-    await this.#try(async () => {
-      const { tables } = await ask('v1/tables');
-      const chosen = this.#form.elements.table.value;
-      this.#form.elements.table.replaceChildren(...tables.map(name => h('option', { value: name, selected: name === chosen }, name)));
-      for (const element of this.#form.elements) element.disabled = tables.length === 0;
-      if (tables.length === 0) say($('#tables-said'), 'There are no tables yet.');
-      else if (!chosen) await this.#choose();
-    });
+  enter() {
+    if (this.#query.isDeleted) this.#choose();
+    else this.#start(this.#query);
   }
 
-  /** The key attributes, followed by the other attributes of the items. */
-  get #columns() { return [...new Set([...this.#keys, ...this.#items.flatMap(Object.keys)])]; }
+  leave() { this.#list.stop(); }
 
-  async #choose() {
-    await this.#try(async () => {
-      const { partitionKey, sortKey } = await this.#described(ask(`v1/tables/${segment(this.#form.elements.table.value)}`));
-      this.#keys = [partitionKey.name, ...sortKey ? [sortKey.name] : []];
-      say($('[data-key="partition"]'), partitionKey.name);
-      $('[data-key="sort"]').hidden = !sortKey || sortKey.type !== 'String';
-      if (sortKey) say($('[data-key="sort"] span'), `${sortKey.name} begins with`);
-      await this.#query();
-    });
+  #choose(table) {
+    this.#form.elements.partitionKey.value = this.#form.elements.prefix.value = '';
+    this.#start({ table });
   }
 
-  async #query(from) {
-    if (from === undefined) this.#clear();
-    await this.#try(async () => {
-      const { table, partitionKey, prefix } = this.#form.elements;
-      // Further pages continue the same request, even if the form has been edited since.
-      if (from === undefined) this.#request = { partitionKey: partitionKey.value, prefix: prefix.parentElement.hidden ? '' : prefix.value };
-      if (this.#request.prefix && !this.#request.partitionKey) throw new Error(`Enter ${this.#keys[0]} to search by ${this.#keys[1]}.`);
-      const answer = await this.#queried(ask(`v1/tables/${segment(table.value)}/items`, { ...this.#request, from }));
-      // For the key of a table without a sort key, the response is the single item.
-      const { items, next } = this.#keys.length === 1 && this.#request.partitionKey ? { items: [answer] } : answer;
-      this.#items = from === undefined ? items : [...this.#items, ...items];
-      this.#next = next;
-      this.#show();
-      say($('#tables-said'), this.#items.length > 0 || !this.#request.partitionKey ? counted(this.#items.length, 'item') : 'No item has this key.');
+  #start(query) {
+    this.#query = query;
+    this.#list.start(async from => {
+      if (!from) await this.#describe(query);
+      return readItems(query, from);
     });
   }
 
-  #clear() {
-    this.#items = [];
-    this.#next = undefined;
-    this.#show();
-    say($('#tables-said'), '');
+  /** Every refresh reads the tables again, because one may have been deleted, or created again with another key. */
+  async #describe(query) {
+    const { tables } = await ask('v1/tables');
+    query.table ||= tables[0];
+    query.isDeleted = !tables.includes(query.table);
+    if (query === this.#query) this.#showNames(tables, query.table);
+    if (query.isDeleted) throw new Error(query.table ? `The table ${query.table} no longer exists.` : 'There are no tables yet.');
+    const { partitionKey, sortKey } = await ask(`v1/tables/${segment(query.table)}`);
+    query.keys = [partitionKey.name, ...sortKey ? [sortKey.name] : []];
+    if (query !== this.#query) return;
+    say($('[data-key="partition"]'), partitionKey.name);
+    $('[data-key="sort"]').hidden = sortKey?.type !== 'String';
+    if (sortKey) say($('[data-key="sort"] span'), `${sortKey.name} begins with`);
   }
 
-  async #try(work) {
-    try {
-      await work();
-    } catch (error) {
-      say($('#tables-said'), error.message);
+  #showNames(tables, chosen) {
+    const names = [...new Set([...tables, chosen])].filter(Boolean);
+    const { table } = this.#form.elements;
+    fill(table, [names, chosen], () => names.map(name => h('option', { value: name, selected: name === chosen }, name)));
+    for (const element of this.#form.elements) element.disabled = names.length === 0;
+  }
+
+  #show({ items, first, hasMore, error }) {
+    const { table, keys = [], partitionKey } = this.#query;
+    const amount = items.length > 0 || !partitionKey ? `${counted(items.length, 'item')}${hasMore ? ', and more' : ''}` : 'No item has this key.';
+    say($('#tables-said'), error?.message ?? (first ? amount : ''));
+    this.#form.elements.csv.hidden = items.length === 0;
+    const columns = items.length === 0 ? [] : columnsOf(keys, items).map(name =>
+      ({ name, class: items.every(item => isNumber(attribute(item, name))) ? 'mono number' : 'mono', cell: item => textOf(attribute(item, name)) }));
+    if (items.length > 0 && mayWrite()) {
+      columns.push({ name: 'Actions', class: 'actions', cell: item => item, make: item => action('Edit', () => editItem(table, keys, item, () => this.#list.refresh())) });
     }
-  }
-
-  #show() {
-    this.#more.hidden = this.#next === undefined;
-    this.#form.elements.csv.hidden = this.#items.length === 0;
-    const columns = this.#columns.map(name => ({ name, class: this.#items.every(item => isNumber(attribute(item, name))) ? 'mono number' : 'mono', cell: item => textOf(attribute(item, name)) }));
-    new LiveTable($('#items'), item => item, columns).show(this.#items);
+    // The rows are kept while the columns stay, so that a refresh keeps the focus and the selected text.
+    const layout = JSON.stringify([table, keys, columns]);
+    if (layout !== this.#layout) this.#rows = new LiveTable($('#items'), item => JSON.stringify(keys.map(name => item[name])), columns);
+    this.#layout = layout;
+    this.#rows.show(items);
   }
 }
 
-/** Returns an attribute of an item, and not an inherited property such as "constructor". */
-const attribute = (item, name) => Object.hasOwn(item, name) ? item[name] : undefined;
+async function readItems({ table, keys, partitionKey, prefix }, from, limit) {
+  if (prefix && !partitionKey) throw new Error(`Enter ${keys[0]} to search by ${keys[1]}.`);
+  const path = `v1/tables/${segment(table)}/items`;
+  // For the key of a table without a sort key, the response is the single item.
+  return keys.length === 1 && partitionKey ? { items: [await ask(path, { partitionKey })] } : ask(path, { partitionKey, prefix, from, limit });
+}
+
+/** Returns the key attributes, followed by the other attributes of the items. */
+const columnsOf = (keys, items) => [...new Set([...keys, ...items.flatMap(Object.keys)])];
 
 const isNumber = value => typeof value === 'number' || JSON.isRawJSON?.(value) || value === undefined;
-
-const textOf = value => value === undefined ? '' : typeof value === 'string' ? value : JSON.stringify(value);

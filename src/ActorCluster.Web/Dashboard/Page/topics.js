@@ -1,8 +1,9 @@
 // The keyed topics of the cluster, with the lag of their subscriptions. Operators retry, skip and rewind here.
 import { bodyOf, newestOnly, segment, send } from './api.js';
+import { decide } from './dialog.js';
 import { $, h, say } from './dom.js';
-import { decide } from './operator.js';
 import { action, card, grainLink, hashOf, kindLink, table } from './parts.js';
+import { markRead } from './visit.js';
 import { bytes, count, counted, day } from './words.js';
 
 const call = (kind, identity, method, message) =>
@@ -32,6 +33,7 @@ export class Topics {
 
   enter(parameters) {
     this.#chosen = parameters.get('topic') ?? undefined;
+    $('#topic').replaceChildren();
     return this.#refresh();
   }
 
@@ -41,6 +43,7 @@ export class Topics {
       $('#topic-names').replaceChildren(...names.flatMap(topic => [h('a', { href: hashOf('topics', { topic }) }, topic), ' ']));
       $('#topic').replaceChildren(...status ? this.#cardsOf(status) : []);
       say($('#topics-said'), status ? '' : 'There are no keyed topics.');
+      markRead('topics');
     } catch (error) {
       $('#topic').replaceChildren();
       say($('#topics-said'), error.message);

@@ -1,27 +1,24 @@
 // The dialogs that change an instance, which is identified by its `name` and `id`.
 import { segment, send } from './api.js';
+import { decide } from './dialog.js';
 import { h } from './dom.js';
-import { decide } from './operator.js';
-import { hashOf } from './parts.js';
+import { hashOf, textArea } from './parts.js';
 import { pathOf } from './workflow-parts.js';
 
 export const line = value => h('input', { value, autocomplete: 'off', spellcheck: 'false' });
-const json = () => h('textarea', { class: 'mono', rows: 6, spellcheck: 'false' }, '{}');
-const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
+const json = () => textArea('{}', 6);
 
 function required(input, what) {
   if (!input.value) throw new Error(`Enter ${what}.`);
   return input.value;
 }
 
-/** `build` returns the path, the body and the query. Confirming again after a lost response takes effect once, unless a field was edited. */
+/** `build` returns the path, the body and the query. */
 function change(question, fields, build, done) {
-  let key = newKey();
-  const labels = Object.entries(fields).map(([label, field]) => h('label', { input: () => key = newKey() }, label, field));
-  decide(question, () => {
+  decide(question, once => {
     const [path, body, parameters] = build();
-    return send('POST', path, parameters, { 'Content-Type': 'application/json', 'Idempotency-Key': key }, body);
-  }, done, labels);
+    return send('POST', path, parameters, { ...once, 'Content-Type': 'application/json' }, body);
+  }, done, { fields });
 }
 
 export function start(instance) {
@@ -48,13 +45,13 @@ export function removeSignal(instance, { number, name }) {
   decide(`Remove signal ${number} (${name})? The workflow will not receive it.`, () => send('DELETE', `${pathOf(instance)}/signals/${number}`));
 }
 
-/** `show` receives the name of the type and the response. */
+/** `show` receives the name of the type and the text of the response. */
 function call(route, question, instance, show) {
   const name = line();
   const value = json();
   change(question, { [`Type of the ${route}`]: name, 'Value (JSON)': value },
     () => [`${pathOf(instance)}/${route}/${segment(required(name, `the type of the ${route}`))}`, value.value],
-    response => show(name.value, response));
+    text => show(name.value, text));
 }
 
 export const query = (instance, show) => call('query', `Query ${instance.id}? This changes nothing.`, instance, show);

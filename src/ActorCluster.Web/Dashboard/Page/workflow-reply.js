@@ -21,14 +21,14 @@ export class Reply {
     $('#workflow-reply').replaceChildren();
   }
 
-  async showQuery(name, response) {
+  showQuery(name, text) {
     this.#poll.stop();
-    this.#show(`Query ${name}`, valueOf(await response.text()));
+    this.#show(`Query ${name}`, valueOf(text));
   }
 
   /** Follows an update that has no outcome yet. It is read with `ask`, which keeps all digits of the result's numbers. */
-  async showUpdate(instance, name, response) {
-    const { id } = await response.json();
+  showUpdate(instance, name, text) {
+    const { id } = JSON.parse(text);
     const title = `Update ${name}`;
     this.#poll.start(() => ask(`${pathOf(instance)}/updates/${segment(id)}`), update => {
       if (!isOpen(update)) this.#poll.stop();

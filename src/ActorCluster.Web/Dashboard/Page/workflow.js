@@ -17,14 +17,14 @@ function actionsOf(instance, history, reply) {
     ['Start', ['NOT_STARTED'], () => start(instance)],
     ['Resume', ['PAUSED'], () => resume(instance)],
     ['Retry', ['FAILED'], () => retry(instance)],
-    ['Update', ['RUNNING'], () => update(instance, (name, response) => reply.showUpdate(instance, name, response))],
+    ['Update', ['RUNNING'], () => update(instance, (name, text) => reply.showUpdate(instance, name, text))],
     ['Signal', ['NOT_STARTED', 'RUNNING', 'PAUSED'], () => signal(instance, awaited())],
     ['Cancel', ['RUNNING', 'PAUSED'], () => cancel(instance)],
     ['Terminate', ['NOT_STARTED', 'RUNNING', 'PAUSED'], () => terminate(instance)],
   ];
   const changes = all.filter(([, statuses]) => statuses.includes(status)).map(([text, , run]) => action(text, run));
   for (const button of changes) button.classList.add('writes-only');
-  return [status === 'NOT_STARTED' ? null : action('Query', () => query(instance, (name, response) => reply.showQuery(name, response))), ...changes];
+  return [status === 'NOT_STARTED' ? null : action('Query', () => query(instance, (name, text) => reply.showQuery(name, text))), ...changes];
 }
 
 function cardsOf({ state, rows }) {

@@ -2,6 +2,7 @@
 import { ask, newestOnly, segment } from './api.js';
 import { $, h, say } from './dom.js';
 import { hashOf, note, table } from './parts.js';
+import { markRead } from './visit.js';
 import { count, day, truncate } from './words.js';
 import { start } from './workflow-actions.js';
 import { batchActions } from './workflow-batch.js';
@@ -52,7 +53,7 @@ export class Workflows {
   enter(parameters) {
     this.#chosen = Object.fromEntries(parameters);
     for (const condition of conditions) this.#form.elements[condition].value = this.#chosen[condition] ?? '';
-    for (const part of ['#batch-actions', '#batch-report', '#instance-rows']) $(part).replaceChildren();
+    for (const part of ['#batch-actions', '#instance-rows']) $(part).replaceChildren();
     $('#instances').hidden = true;
     return this.#refresh();
   }
@@ -90,6 +91,7 @@ export class Workflows {
       $('#instance-rows').replaceChildren(
         page.instances.length > 0 ? tableOf(name, page.instances) : note('There are no instances to show.'),
         page.next ? link('Next page', { name, ...filter, after: page.next }) : '');
+      markRead('workflows');
     } catch (error) {
       $('#instance-rows').replaceChildren(h('p', { class: 'notice', role: 'alert' }, error.message));
     }
