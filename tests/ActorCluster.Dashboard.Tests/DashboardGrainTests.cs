@@ -99,6 +99,7 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
         await parcel.Label(ParcelGrain.Unreadable);
         await page.ClickAsync("text=Replace state");
         await window.ShowsAsync("#edit-state", "has changed since");
+        await page.ClickAsync("text=Discard changes");
 
         await ConfirmAsync("Deactivate", "deactivated");
         await Assert.ThrowsAnyAsync<Exception>(() => parcel.Scan(1));
