@@ -16,28 +16,32 @@ sealed class BackupCommands
     const int ListedPoints = 20;
 
     readonly ActorCtl _ctl;
+    readonly BackupPlaces _places;
     readonly Argument<string> _place = new("place") { Description = BackupPlaces.Description };
     readonly Option<string> _at = new("--at") { Description = $"use the last point at or before {PointInTime.Description}" };
 
     public BackupCommands(ActorCtl ctl, ClusterCommand command)
     {
-        _ctl = ctl;
-        var list = new Command("list", $"shows the period that a backup covers, and its last {ListedPoints} points") { _place, _at };
+        (_ctl, _places) = (ctl, new BackupPlaces(ctl));
+        var list = new Command("list", $"shows the period that a backup covers, and its last {ListedPoints} points") { _place, _at, _places.Key };
         list.SetAction(ListAsync);
-        var verify = new Command("verify", "verifies the checksums of all points, or of one, and shows those that can be restored") { _place, _at };
+        var verify = new Command("verify", "verifies the checksums of all points, or of one, and shows those that can be restored")
+        {
+            _place, _at, _places.Key,
+        };
         verify.SetAction(VerifyAsync);
         Root = new Command("backup", "takes, verifies and restores consistent backups of a running cluster")
         {
-            command("take", "takes a point-in-time backup of the cluster; writes pause for a few milliseconds", TakeAsync, _place),
+            command("take", "takes a point-in-time backup of the cluster; writes pause for a few milliseconds", TakeAsync, _place, _places.Key),
             list,
             verify,
         };
-        foreach (var restore in new RestoreCommands(ctl, _place, _at).Create(command)) Root.Add(restore);
+        foreach (var restore in new RestoreCommands(ctl, _places, _place, _at).Create(command)) Root.Add(restore);
     }
 
     public Command Root { get; }
 
-    IBackupPlace PlaceOf(ParseResult parsed) => BackupPlaces.Open(parsed.GetRequiredValue(_place), _ctl.VariableOf);
+    IArchivePlace PlaceOf(ParseResult parsed) => _places.Open(parsed.GetRequiredValue(_place), parsed);
 
     DateTimeOffset? TimeOf(ParseResult parsed) => parsed.GetValue(_at) is { } text ? PointInTime.Parse(text, TimeProvider.System.GetUtcNow()) : null;
 
@@ -54,7 +58,7 @@ sealed class BackupCommands
 
     Task<int> TakeAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        var place = BackupPlaces.OpenNew(parsed.GetRequiredValue(_place), _ctl.VariableOf);
+        var place = _places.OpenNew(parsed.GetRequiredValue(_place), parsed);
         return new BackupOutput(_ctl, parsed).ShowAsync("was taken", progress => client.Backups.TakeAsync(place, progress, ct));
     }
 

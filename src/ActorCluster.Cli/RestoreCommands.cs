@@ -6,7 +6,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Cli;
 
 /// <summary>The subcommands of <c>actorctl backup</c> that change a cluster.</summary>
-sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string> at)
+sealed class RestoreCommands(ActorCtl ctl, BackupPlaces places, Argument<string> place, Option<string> at)
 {
     readonly Option<bool> _yes = new("--yes") { Description = "change the cluster's data without confirmation" };
     readonly Option<bool> _replace = new("--replace") { Description = "delete all data of the cluster first, so that it equals the backup" };
@@ -19,7 +19,7 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
         command(
             "restore",
             "restores a backup into a new cluster of any size, or resumes a restore; existing data with the same keys is overwritten",
-            RestoreAsync, place, at, _replace, _redeliver, _hold, _tokens, _yes),
+            RestoreAsync, place, at, places.Key, _replace, _redeliver, _hold, _tokens, _yes),
         command("release", "starts the reminders, timers, messages, events and workflows that a restore has held", ReleaseAsync),
         command("start-empty", "lets a new cluster that waits for a backup or a restore accept calls without restored data", StartEmptyAsync, _yes),
         command("abandon", "ends a restore that cannot be resumed; the cluster then accepts calls with inconsistent data", AbandonAsync, _yes),
@@ -36,7 +36,7 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
             Hold = parsed.GetValue(_hold),
             Tokens = parsed.GetValue(_tokens),
         };
-        var (backup, output) = (BackupPlaces.Open(parsed.GetRequiredValue(place), ctl.VariableOf), new BackupOutput(ctl, parsed));
+        var (backup, output) = (places.Open(parsed.GetRequiredValue(place), parsed), new BackupOutput(ctl, parsed));
         await using var plan = await output.WithProgressAsync(progress => client.Backups.PlanRestoreAsync(backup, options, progress, ct));
         if (!await RestoreConfirmation.ConfirmAsync(ctl, plan, parsed.GetValue(_yes), ct)) return ActorCtl.Failed;
         try

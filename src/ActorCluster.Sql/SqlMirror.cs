@@ -36,7 +36,7 @@ public sealed class SqlMirror : IDisposable
     readonly Meter _meter;
     volatile Observation _last = new(null, IsWaiting: false, Error: null);
 
-    /// <summary>Validates the settings, without any I/O.</summary>
+    /// <summary>Validates the settings and reads the key file, without any other I/O.</summary>
     /// <param name="options">The settings.</param>
     /// <param name="logger">Receives loads, failures, and all that is left out of a kind.</param>
     /// <param name="place">The archive, instead of <see cref="SqlMirrorOptions.From"/>. The caller disposes it.</param>
@@ -54,7 +54,7 @@ public sealed class SqlMirror : IDisposable
         _address = DatabaseAddress.Of(options);
         _views = ViewSettings.Of(options);
         _formats = new ValueFormats(options);
-        _archive = new Archive(place ?? Open(options.From));
+        _archive = new Archive(WithKey(place ?? Open(options.From), options.BackupKey));
         _ownedPlace = place is null ? _archive.Place as IDisposable : null;
         _logger = logger ?? NullLogger.Instance;
         _time = time ?? TimeProvider.System;
@@ -187,6 +187,18 @@ public sealed class SqlMirror : IDisposable
         catch (ArgumentException e)
         {
             throw new SqlMirrorException($"From is invalid: {e.Message}");
+        }
+    }
+
+    static IArchivePlace WithKey(IArchivePlace place, string? keyFile)
+    {
+        try
+        {
+            return string.IsNullOrEmpty(keyFile) ? place : place.WithKey(keyFile);
+        }
+        catch (BackupException e)
+        {
+            throw new SqlMirrorException(e.Message);
         }
     }
 

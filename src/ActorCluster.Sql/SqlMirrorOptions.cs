@@ -9,6 +9,9 @@ public sealed class SqlMirrorOptions
     /// <summary>Gets or sets the location of the continuous backup, which is the cluster's setting <c>BackupTo</c>.</summary>
     public string From { get; set; } = "";
 
+    /// <summary>Gets or sets the path of the key file if the backup is encrypted, as in the cluster's setting <c>BackupKey</c>.</summary>
+    public string? BackupKey { get; set; }
+
     /// <summary>Gets or sets the database: the path of a SQLite file, or the URL or connection string of a PostgreSQL database.</summary>
     public string To { get; set; } = "";
 

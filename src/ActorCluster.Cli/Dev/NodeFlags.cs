@@ -22,7 +22,7 @@ static class NodeFlags
         "MaxClockDriftPercent", "LeaderPriority", "ProbeInterval", "ProbeMisses", "GossipInterval", "Quarantine", "Metrics", "RequestTimeout",
         "GrainIdle", "MaxActivations", "BackgroundTimeout", "OriginalExceptions", "StrictJson", "StrictLifecycle", "AllowRepeatedCalls",
         "DeadLetterAfter", "DeploymentWait", "DeadLetterMegabytes", "BacklogMegabytes", "ShutdownTimeout", "OnStop",
-        "StopDelay", "ExitAfterLeave", "BackupTo", "BackupInterval", "BackupRetention", "BackupTokens", "StrictWorkflows",
+        "StopDelay", "ExitAfterLeave", "BackupTo", "BackupKey", "BackupInterval", "BackupRetention", "BackupTokens", "StrictWorkflows",
     ];
 
     /// <summary>Returns a configuration variable for each setting, which has the form <c>--flag VALUE</c> or <c>--flag=VALUE</c>.</summary>

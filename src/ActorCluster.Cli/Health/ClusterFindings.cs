@@ -172,7 +172,7 @@ static class ClusterFindings
         "time_zone_missing" => "install or update tzdata on every node",
         "backup_behind" => "make the location in BackupTo reachable and writable from every node, or fix the other cause that is named",
         "backup_slow" => "raise BackupInterval, or use faster or closer storage",
-        "backup_unreachable" => "mount the same shared folder on every node, or repair this node's access to the location",
+        "backup_unreachable" => "mount the same shared folder on every node, or repair this node's access to the location or its BackupKey",
         "restore_required" => "make BackupTo readable, and run actorctl backup restore; if no data is wanted, run actorctl backup start-empty",
         "restore_abandoned" => "run actorctl backup restore --replace, or repair the data and run actorctl backup accept",
         "deliveries_held" => "run actorctl backup release, unless this cluster is only a rehearsal",

@@ -16,6 +16,7 @@ sealed class MirrorCommand
 
     readonly ActorCtl _ctl;
     readonly TimeProvider _time;
+    readonly BackupPlaces _places;
     readonly Argument<string> _place = new("place") { Description = $"the continuous backup: {BackupPlaces.Description}" };
     readonly Option<string> _to = new("--to")
     {
@@ -54,10 +55,10 @@ sealed class MirrorCommand
 
     public MirrorCommand(ActorCtl ctl, TimeProvider time)
     {
-        (_ctl, _time) = (ctl, time);
+        (_ctl, _time, _places) = (ctl, time, new BackupPlaces(ctl));
         Root = new Command("mirror", "copies the grains of a continuous backup into SQLite or PostgreSQL, and follows it until Ctrl+C")
         {
-            _place, _to, _at, _typed, _indexes, _kinds, _payloads, _descriptors, _types, _http,
+            _place, _places.Key, _to, _at, _typed, _indexes, _kinds, _payloads, _descriptors, _types, _http,
         };
         Root.SetAction(RunAsync);
     }
@@ -74,7 +75,7 @@ sealed class MirrorCommand
 
         var options = await OptionsOfAsync(parsed, database, ct);
         DateTimeOffset? at = parsed.GetValue(_at) is { } text ? PointInTime.Parse(text, _time.GetUtcNow()) : null;
-        var place = (IArchivePlace)BackupPlaces.Open(parsed.GetRequiredValue(_place), _ctl.VariableOf);
+        var place = _places.Open(parsed.GetRequiredValue(_place), parsed);
         using var connections = place as IDisposable;
         try
         {

@@ -13,6 +13,7 @@ namespace ActorCluster.Cli.Rewinds;
 sealed class GrainRestoreCommand
 {
     readonly ActorCtl _ctl;
+    readonly BackupPlaces _places;
     readonly Argument<string> _kind = new("kind") { Description = "kind of the grains" };
     readonly Argument<string[]> _identities = new("identity") { Description = "identities of the grains", Arity = ArgumentArity.ZeroOrMore };
     readonly Option<string> _at = new("--at") { Description = PointInTime.Description, HelpName = "TIME", Required = true };
@@ -37,10 +38,10 @@ sealed class GrainRestoreCommand
 
     public GrainRestoreCommand(ActorCtl ctl)
     {
-        _ctl = ctl;
+        (_ctl, _places) = (ctl, new BackupPlaces(ctl));
         Root = ctl.Command(
             "restore", "rewinds selected grains to their state at a time, while the cluster runs", RunAsync,
-            _kind, _identities, _at, _changedBy, _prefix, _filter, _all, _deleted, _reminders, _allowWaiting, _from, _dryRun, _yes);
+            _kind, _identities, _at, _changedBy, _prefix, _filter, _all, _deleted, _reminders, _allowWaiting, _from, _places.Key, _dryRun, _yes);
         Root.Validators.Add(CheckSelection);
     }
 
@@ -79,7 +80,7 @@ sealed class GrainRestoreCommand
         RestoreTarget.CheckLevel(members, ProtocolLevels.Oldest);
         var from = parsed.GetValue(_from) ?? members.Backup?.Place
             ?? throw new BackupException("The cluster has no continuous backup (BackupTo). Specify a backup with --from.");
-        var point = await BackupPoint.OpenAsync(BackupPlaces.Open(from, _ctl.VariableOf), request.At, ct);
+        var point = await BackupPoint.OpenAsync(_places.Open(from, parsed), request.At, ct);
         await _ctl.Errors.WriteLineAsync($"The last point of the backup up to that time is {PointInTime.Format(point.Time)}.");
         var restorableMs = from == members.Backup?.Place ? members.Backup.RestorableMs : 0;
         await CheckGapAsync(request, point, request.At - await point.CurrentUntilAsync(restorableMs, ct));

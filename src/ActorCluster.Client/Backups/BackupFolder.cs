@@ -5,7 +5,8 @@ namespace ActorCluster.Client.Backups;
 /// <summary>A backup location in a local folder. Its files get no rights for users other than the owner and the group.</summary>
 public sealed class BackupFolder(string path) : IArchivePlace
 {
-    const string LockName = "lock";
+    internal const string LockName = "lock";
+    internal const string TemporarySuffix = ".tmp";
 
     static readonly string[] Prefixes =
         [Archive.OwnerName, Archive.PointPrefix, Archive.DataPrefix, ArchivePin.Prefix, BackupClient.ManifestName, "partition-"];
@@ -29,7 +30,7 @@ public sealed class BackupFolder(string path) : IArchivePlace
     /// <summary>Writes a temporary file, and renames it unless the name is taken.</summary>
     public async ValueTask<bool> TryCreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken ct)
     {
-        var temporary = $"{name}.{Guid.NewGuid():N}.tmp";
+        var temporary = TemporaryNameOf(name);
         try
         {
             await using (var file = await CreateAsync(temporary, ct)) await file.WriteAsync(content, ct);
@@ -67,6 +68,24 @@ public sealed class BackupFolder(string path) : IArchivePlace
 
     /// <inheritdoc/>
     public override string ToString() => path;
+
+    /// <summary>Replaces a small file atomically and durably.</summary>
+    internal async Task ReplaceAsync(string name, ReadOnlyMemory<byte> content, CancellationToken ct)
+    {
+        var temporary = TemporaryNameOf(name);
+        try
+        {
+            await using (var file = await CreateAsync(temporary, ct)) await file.WriteAsync(content, ct);
+            File.Move(Path.Combine(path, temporary), Path.Combine(path, name), overwrite: true);
+            FileSync.SyncDirectory(path);
+        }
+        finally
+        {
+            await DeleteAsync(temporary, CancellationToken.None);
+        }
+    }
+
+    static string TemporaryNameOf(string name) => $"{name}.{Guid.NewGuid():N}{TemporarySuffix}";
 
     static bool IsOfBackup(string name) => name == LockName || Array.Exists(Prefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 

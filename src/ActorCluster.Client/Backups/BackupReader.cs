@@ -27,19 +27,20 @@ static class BackupReader
             // Reading never awaits, so a few large files would keep every thread of a small pool from the process's calls for seconds.
             await Task.Yield();
             ct.ThrowIfCancellationRequested();
-            piece = Read(file, part);
+            piece = Read(part, () => PartitionSnapshot.Parser.ParseDelimitedFrom(file));
             yield return piece;
         }
         while (!piece.End);
 
-        if (file.ReadByte() >= 0 || file.Sum() != part.Sha256) throw new BackupException($"{part.File} is corrupt: its checksum does not match");
+        if (Read(part, file.ReadByte) >= 0 || file.Sum() != part.Sha256)
+            throw new BackupException($"{part.File} is corrupt: its checksum does not match");
     }
 
-    static PartitionSnapshot Read(Stream file, BackupPart part)
+    static T Read<T>(BackupPart part, Func<T> read)
     {
         try
         {
-            return PartitionSnapshot.Parser.ParseDelimitedFrom(file);
+            return read();
         }
         catch (Exception e) when (e is InvalidProtocolBufferException or InvalidDataException or EndOfStreamException)
         {

@@ -36,7 +36,7 @@ sealed class GrainReader(BackupPoint point)
             var scratch = point.IsContinuous ? null : Directory.CreateTempSubdirectory("actorcluster-grains-");
             try
             {
-                var chain = point.ChainOf(part) ?? await IndexAsync(part, new Selection(kind, wanted), new BackupFolder(scratch!.FullName), ct);
+                var chain = point.ChainOf(part) ?? await IndexAsync(part, new Selection(kind, wanted), scratch!, ct);
                 await foreach (var grain in ReadAsync(chain, new Selection(kind, wanted), ct)) yield return grain;
             }
             finally
@@ -96,8 +96,10 @@ sealed class GrainReader(BackupPoint point)
     }
 
     /// <summary>Copies the selected grains of a manual backup's partition into a temporary layer, because their rows follow all grains.</summary>
-    async Task<ChainReader> IndexAsync(BackupPart part, Selection selection, BackupFolder scratch, CancellationToken ct)
+    async Task<ChainReader> IndexAsync(BackupPart part, Selection selection, DirectoryInfo folder, CancellationToken ct)
     {
+        // The data of an encrypted backup must not stay readable on this machine after a kill.
+        var scratch = new EncryptedArchive(new BackupFolder(folder.FullName), BackupKeys.CreateTemporary());
         var records = ChunksAsync(part, Restore.GrainsPart, ct).SelectMany(chunk => RecordsOf(GrainStates.Parser.ParseFrom(chunk), selection));
         return new ChainReader(scratch, [await DataFile.WriteAsync(scratch, 1, progress: null, file => file.AppendAsync(records, ct), ct)]);
     }

@@ -18,21 +18,28 @@ static class ManifestFile
     public static byte[] Encode(BackupManifest manifest) =>
         Encoding.UTF8.GetBytes(new JsonFormatter(JsonFormatter.Settings.Default.WithIndentation()).Format(manifest) + "\n");
 
-    /// <exception cref="BackupException">The file is corrupt, or has none of the formats.</exception>
+    /// <exception cref="BackupException">The file is corrupt, needs another key, or has none of the formats.</exception>
     public static async Task<BackupManifest> ReadAsync(IBackupPlace place, string name, uint[] formats, CancellationToken ct)
     {
-        using var reader = new StreamReader(await place.OpenAsync(name, ct), Encoding.UTF8);
+        using var content = new MemoryStream();
         try
         {
-            var manifest = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true)).Parse<BackupManifest>(
-                await reader.ReadToEndAsync(ct));
+            await using (var file = await place.OpenAsync(name, ct)) await file.CopyToAsync(content, ct);
+            if (ChunkHeader.DescribeMissingKey($"{name} in {place}", content.ToArray()) is { } problem) throw new BackupException(problem);
+            content.Position = 0;
+            using var reader = new StreamReader(content, Encoding.UTF8);
+            var manifest = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true)).Parse<BackupManifest>(reader);
             return formats.Contains(manifest.Format)
                 ? manifest
                 : throw new BackupException($"the backup has format {manifest.Format}; this version reads {string.Join(" and ", formats)}");
         }
-        catch (Exception e) when (e is InvalidProtocolBufferException or InvalidJsonException)
+        catch (Exception e) when (IsCorruption(e))
         {
             throw new BackupException($"{name} cannot be read: {e.Message}", e);
         }
     }
+
+    /// <summary>Returns whether the cause of a failed read shows that the file is corrupt.</summary>
+    public static bool IsCorruption(Exception? cause) =>
+        cause is InvalidProtocolBufferException or InvalidJsonException or InvalidDataException or EndOfStreamException;
 }

@@ -21,6 +21,8 @@ sealed partial class ArchiveRegistry(Archive archive, ActorClusterOptions option
 
     ArchiveState? State => member.Membership.Current.Archive;
 
+    string? Folder => CloudPlaces.IsCloud(options.BackupTo!) ? null : archive.Place.ToString();
+
     /// <summary>Claims an unused location and records what it holds. Only the coordinator's leader may call it, before each point.</summary>
     /// <exception cref="BackupException">No point may be written.</exception>
     public async Task UpdateAsync(CancellationToken ct)
@@ -41,7 +43,7 @@ sealed partial class ArchiveRegistry(Archive archive, ActorClusterOptions option
         if (State is { IsClosed: true, LostCluster: "" })
         {
             // The mounts come first, because one that appears between the two checks must not make the folder seem unused.
-            var doubt = archive.Place is BackupFolder folder ? MountTable.Read().FindDoubt(folder.ToString()) : null;
+            var doubt = Folder is { } folder ? MountTable.Read().FindDoubt(folder) : null;
             var owner = await archive.FindOwnerAsync(ct);
             if (owner is null && doubt is not null && !await HasStartedEmptyAsync(ct)) throw new BackupException(doubt);
             var other = owner is not null && owner != clusterId ? owner : "";
@@ -55,9 +57,9 @@ sealed partial class ArchiveRegistry(Archive archive, ActorClusterOptions option
 
     void WarnIfLocal()
     {
-        if (archive.Place is not BackupFolder folder) return;
+        if (Folder is not { } folder) return;
         var data = options.DataDirectory is { Length: > 0 } and not ActorClusterOptions.InMemory ? Path.GetFullPath(options.DataDirectory) : null;
-        if (MountTable.Read().FindLocalVolume($"{folder}", data) is { } volume) LogLocal(options.Name, $"{folder}", volume);
+        if (MountTable.Read().FindLocalVolume(folder, data) is { } volume) LogLocal(options.Name, folder, volume);
     }
 
     async Task<bool> HasStartedEmptyAsync(CancellationToken ct) =>

@@ -32,7 +32,7 @@ sealed class BackupHost
         Func<IEnumerable<KindSchema>, List<KindSchema>> schemasAfter,
         ILogger logger)
     {
-        var archive = new Archive(BackupTarget.Open(options.BackupTo!));
+        var archive = new Archive(BackupTarget.Open(options.BackupTo!, options.BackupKey));
         Monitor = new BackupMonitor(options.Name, $"{archive.Place}", options.BackupInterval, state, caller.Time);
         var registry = new ArchiveRegistry(archive, options, member, caller, logger);
         _services = new BackupServices(options, member, state, caller, archive, registry, Monitor, versions, schemasAfter, logger);

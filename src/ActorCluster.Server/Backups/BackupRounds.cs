@@ -1,4 +1,5 @@
 using ActorCluster.Client.Backups;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Links;
 using Microsoft.Extensions.Logging;
@@ -72,6 +73,9 @@ sealed partial class BackupRounds : IAsyncDisposable
 
     async Task WritePointAsync(CancellationToken ct)
     {
+        // Until then, the cluster can return to a release that cannot read an encrypted archive.
+        if (_services.Archive.Place is EncryptedArchive && _services.State.Members.Capability < Capabilities.EncryptedBackups)
+            throw new BackupException($"BackupKey needs capability level {Capabilities.EncryptedBackups}; upgrade the remaining nodes");
         await _services.Registry.UpdateAsync(ct);
         _writer.MustExist = _services.Registry.IsKnown;
         await _writer.WritePointAsync(_services.State.Members.Capability, ct);
@@ -98,8 +102,15 @@ sealed partial class BackupRounds : IAsyncDisposable
         _expiring = Task.Run(async () =>
         {
             var error = await _services.TryAsync(async ct => _oldest = await _retention.ApplyAsync(elapsedMs, ct), _stop.Token);
-            _retentionError = error is null ? null : $"expired points cannot be deleted: {error}";
+            _retentionError = error is null ? await RotateKeyAsync() : $"expired points cannot be deleted: {error}";
         });
+    }
+
+    /// <summary>Returns why files still have an old key, or null. Retention finds a point only in an archive that this cluster owns.</summary>
+    async Task<string?> RotateKeyAsync()
+    {
+        if (_oldest is null || _services.Archive.Place is not EncryptedArchive place) return null;
+        return await _services.TryAsync(place.RotateAsync, _stop.Token) is { } error ? $"a file cannot be encrypted with the new key: {error}" : null;
     }
 
     /// <summary>The nodes warn immediately, because the new copy may take long.</summary>

@@ -338,6 +338,12 @@ public sealed class ActorClusterOptions
     /// </summary>
     public string? BackupTo { get; set; }
 
+    /// <summary>
+    /// Gets or sets the path of a file with the keys that encrypt the continuous backup, one on each line. The first key encrypts, and all decrypt.
+    /// A location is either encrypted or not, so set this together with a new <see cref="BackupTo"/>.
+    /// </summary>
+    public string? BackupKey { get; set; }
+
     /// <summary>Gets or sets the time between two restorable points of the continuous backup.</summary>
     public TimeSpan BackupInterval { get; set; } = TimeSpan.FromSeconds(10);
 

@@ -122,6 +122,7 @@ sealed class ActorClusterOptionsValidator : IValidateOptions<ActorClusterOptions
     {
         problems.AddRange(OptionalPackage.Validate(options));
         if (!problems.Exists(p => p.Field == nameof(options.BackupTo)) && BackupTarget.Check(options) is { } target) problems.Add(target);
+        if (BackupTarget.CheckKey(options) is { } key) problems.Add(key);
         CheckLegacyApis(options, problems);
     }
 

@@ -241,6 +241,7 @@ public static class ActorClusterSettings
             o => o.MergeAfter, (o, v) => o.MergeAfter = v),
         String("BackupTo", "--backup-to", "PLACE", "none", "shared folder, or S3 or Azure URL, of the continuous backup", (o, v) =>
             o.BackupTo = v),
+        String("BackupKey", "--backup-key", "FILE", "none", "file with the keys that encrypt the continuous backup", (o, v) => o.BackupKey = v),
         Duration(
             "BackupInterval", "--backup-interval", Between("100ms", "1d"), "time between restorable points",
             o => o.BackupInterval, (o, v) => o.BackupInterval = v),

@@ -11,7 +11,7 @@ sealed partial class IgnoredSettings
 {
     /// <summary>The settings that protect a node.</summary>
     static readonly string[] Protections =
-        ["Tokens", "ClusterSecret", "DynamoDbKeys", "TlsCertificate", "TlsKey", "TlsAuthority", "TlsMemberName", "HttpTls"];
+        ["Tokens", "ClusterSecret", "DynamoDbKeys", "TlsCertificate", "TlsKey", "TlsAuthority", "TlsMemberName", "HttpTls", "BackupKey"];
 
     /// <summary>The settings whose variables actorctl reads, so that an application may inherit them from a shell.</summary>
     static readonly string[] OfActorCtl = ["Seeds", "TlsCertificate", "TlsKey", "TlsAuthority", "TlsMemberName"];

@@ -9,7 +9,7 @@ static class Redaction
     /// <summary>Returns whether a setting that names a file with a secret appears to contain the secret itself.</summary>
     public static bool MayBeSecret(string field, string value) => field
         is nameof(ActorClusterOptions.ClusterSecret) or nameof(ActorClusterOptions.IssuerClientSecret)
-        or nameof(ActorClusterOptions.DynamoDbKeys) or nameof(ActorClusterOptions.TlsKey)
+        or nameof(ActorClusterOptions.DynamoDbKeys) or nameof(ActorClusterOptions.TlsKey) or nameof(ActorClusterOptions.BackupKey)
         && value.Length >= ShortestSecret
         && !Path.Exists(value)
         && Path.GetExtension(value).Length is 0 or > LongestExtension

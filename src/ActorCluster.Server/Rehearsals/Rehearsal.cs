@@ -19,7 +19,7 @@ public static class Rehearsal
     /// <param name="options">Selects what is checked. By default, everything is.</param>
     /// <param name="ct">Cancels the rehearsal.</param>
     /// <exception cref="ArgumentException">The location or an option is invalid.</exception>
-    /// <exception cref="BackupException">The backup is missing or corrupt.</exception>
+    /// <exception cref="BackupException">The backup is missing or corrupt, or needs another key.</exception>
     /// <exception cref="InvalidOperationException">The services have no node, or a grain class cannot be hosted.</exception>
     /// <exception cref="TimeoutException">The code of a workflow does not return.</exception>
     public static async Task<RehearsalReport> RunAsync(
@@ -35,7 +35,7 @@ public static class Rehearsal
         // A call from a constructor would otherwise start the node, with the settings of the real cluster.
         services.GetService<NodeLifetime>()?.CancelStart();
         await kinds.AddClassesAsync().ConfigureAwait(false);
-        var place = BackupTarget.Open(backup);
+        var place = BackupTarget.Open(backup, options.BackupKey);
         using (place as IDisposable)
         {
             var point = await BackupPoint.OpenAsync(place, at: null, ct).ConfigureAwait(false);
@@ -53,6 +53,9 @@ public sealed record RehearsalOptions
 
     /// <summary>Gets the kinds that are not checked, such as those of another application in the same cluster.</summary>
     public IReadOnlyCollection<string> SkippedKinds { get; init; } = [];
+
+    /// <summary>Gets the path of the key file of an encrypted backup, or null if the backup is not encrypted.</summary>
+    public string? BackupKey { get; init; }
 
     /// <summary>Gets the receiver of progress reports, or null.</summary>
     public IProgress<BackupProgress>? Progress { get; init; }

@@ -68,7 +68,8 @@ sealed class RehearsalCommand : IObserver<DiagnosticListener>, IObserver<KeyValu
         if (!double.TryParse(given[Sample] ?? "1", NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var sample))
             throw new ArgumentException($"'{given[Sample]}' is not a valid fraction; {Usage}");
         var skipped = (given[Skip] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return (backup, new RehearsalOptions { Sample = sample, SkippedKinds = skipped, Progress = new Bar() });
+        var key = given[nameof(ActorClusterOptions.BackupKey)];
+        return (backup, new RehearsalOptions { Sample = sample, SkippedKinds = skipped, BackupKey = key, Progress = new Bar() });
     }
 
     /// <summary>Redraws one line in a terminal. In a log, it adds a line whenever the bar grows.</summary>

@@ -2,15 +2,19 @@ using ActorCluster.Client.Backups;
 
 namespace ActorCluster.Cli.Tests.Places;
 
-/// <summary>The contract of <see cref="IArchivePlace"/>, for a folder and for each cloud server that is running.</summary>
+/// <summary>The contract of <see cref="IArchivePlace"/>, for a folder and for each running cloud server, also with encryption.</summary>
 public sealed class ArchivePlaceContractTests : IAsyncLifetime
 {
     const int MiB = 1024 * 1024;
+    const string Encrypted = "encrypted ";
 
     readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+    readonly BackupKeys _keys = BackupKeys.CreateTemporary();
     CloudServer? _server;
 
-    public static TheoryData<string> Kinds => new(CloudServer.Running.Prepend("folder"));
+    public static TheoryData<string> PlainKinds => new(CloudServer.Running.Prepend("folder"));
+
+    public static TheoryData<string> Kinds => new(CloudServer.Running.Prepend("folder").SelectMany(kind => new[] { kind, Encrypted + kind }));
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -108,17 +112,30 @@ public sealed class ArchivePlaceContractTests : IAsyncLifetime
             Assert.Equal([(byte)winner], await ReadAsync(writers[0], name));
         }
 
-        static async Task<bool> TryCreateAsync(IArchivePlace place, string name, byte content)
+        async Task<bool> TryCreateAsync(IArchivePlace place, string name, byte content)
         {
             try
             {
                 return await place.TryCreateAsync(name, new[] { content }, Soon);
             }
-            catch (IOException) when (place is BackupFolder)
+            catch (IOException) when (kind.EndsWith("folder", StringComparison.Ordinal))
             {
                 return false; // Another writer holds the folder's lock.
             }
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(PlainKinds))]
+    public async Task A_rotation_replaces_the_owner_of_an_archive(string kind)
+    {
+        using var folders = new KeyedFolders();
+        var place = Open(kind);
+        await place.WithKey(folders.KeyFile("a")).TryCreateAsync(Archive.OwnerName, new byte[] { 1 }, Soon);
+
+        await ((EncryptedArchive)place.WithKey(folders.KeyFile("ba"))).RotateAsync(Soon);
+
+        Assert.Equal([1], await ReadAsync(place.WithKey(folders.KeyFile("b")), Archive.OwnerName));
     }
 
     [Theory]
@@ -127,7 +144,7 @@ public sealed class ArchivePlaceContractTests : IAsyncLifetime
     {
         var place = Open(kind, "a b+ü");
         Assert.Empty(await place.ListAsync("", Soon).ToListAsync());
-        var names = Enumerable.Range(0, kind == "folder" ? 10 : 1010).Select(i => $"point-{i:D4}").ToArray();
+        var names = Enumerable.Range(0, kind is "s3" or "azure" ? 1010 : 10).Select(i => $"point-{i:D4}").ToArray();
         await Parallel.ForEachAsync(names, async (name, _) => await WriteAsync(place, name, [1]));
         await WriteAsync(place, "data", [1]);
         await WriteAsync(Open(kind, "a b+ü/point-nested"), "point-1", [1]);
@@ -144,8 +161,11 @@ public sealed class ArchivePlaceContractTests : IAsyncLifetime
         Assert.Equal(["data"], await place.ListAsync("", Soon).ToListAsync());
     }
 
-    IArchivePlace Open(string kind, string subfolder = "") =>
-        kind == "folder" ? new BackupFolder(Path.Combine(_folder, subfolder)) : (_server ??= CloudServer.Connect(kind)).Open(subfolder);
+    IArchivePlace Open(string kind, string subfolder = "")
+    {
+        if (kind.StartsWith(Encrypted, StringComparison.Ordinal)) return new EncryptedArchive(Open(kind[Encrypted.Length..], subfolder), _keys);
+        return kind == "folder" ? new BackupFolder(Path.Combine(_folder, subfolder)) : (_server ??= CloudServer.Connect(kind)).Open(subfolder);
+    }
 
     static byte[] RandomBytes(int count)
     {

@@ -43,6 +43,18 @@ public sealed class S3BackupTests(HostedNode node) : IClassFixture<HostedNode>, 
         Assert.Contains("/eu-north-1/", _s3.LastScope, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_encrypted_backup_is_read_only_with_its_key()
+    {
+        var key = Path.Combine(_home, "backup.key");
+        await File.WriteAllTextAsync(key, new string('k', 32));
+
+        (await WithKey().RunAsync("backup", "take", Place, "--backup-key", key)).Succeeded();
+
+        (await WithKey().RunAsync("backup", "verify", Place, "--backup-key", key)).Succeeded();
+        (await WithKey().RunAsync("backup", "verify", Place)).FailedWith(ActorCtl.Failed, "is encrypted with the key");
+    }
+
     [Theory]
     [InlineData("take")]
     [InlineData("verify")]

@@ -47,7 +47,7 @@ sealed class Archive(IArchivePlace place)
         {
             return await place.ExistsAsync(OwnerName, ct) ? await ManifestFile.ReadAsync(place, OwnerName, [Format], ct) : unknown;
         }
-        catch (BackupException e) when (e.InnerException is InvalidProtocolBufferException or InvalidJsonException)
+        catch (BackupException e) when (ManifestFile.IsCorruption(e.InnerException))
         {
             return unknown;
         }
@@ -61,7 +61,7 @@ sealed class Archive(IArchivePlace place)
             if (await place.ExistsAsync(OwnerName, ct)) return (await ReadOwnerAsync(ct)).ClusterId;
             if (await place.ExistsAsync(BackupClient.ManifestName, ct)) return (await BackupPoint.OpenAsync(place, at: null, ct)).Manifest.ClusterId;
         }
-        catch (BackupException e) when (e.InnerException is InvalidProtocolBufferException or InvalidJsonException)
+        catch (BackupException e) when (ManifestFile.IsCorruption(e.InnerException))
         {
             return UnknownOwner;
         }
@@ -130,6 +130,7 @@ sealed class Archive(IArchivePlace place)
             using var content = new MemoryStream();
             await using (var file = await place.OpenAsync(name, ct)) await file.CopyToAsync(content, ct);
             var bytes = content.ToArray();
+            if (ChunkHeader.DescribeMissingKey(name, bytes) is { } encrypted) return (null, encrypted);
             var checksum = BlockHandle.AtEndOf(bytes).Checksum;
             var point = ArchivePoint.Parser.ParseFrom(ArchiveBlocks.Decompress(bytes.AsSpan(..^BlockHandle.Bytes), checksum));
             return point.Number == number ? (point, null) : (null, $"{name} is corrupt: it contains point {point.Number}");

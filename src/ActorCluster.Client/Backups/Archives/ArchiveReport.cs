@@ -19,6 +19,8 @@ sealed record ArchiveReport(IReadOnlyList<string> Problems, IReadOnlyList<PointR
         var owner = await archive.ReadOwnerAsync(ct);
         var (first, last) = await archive.RequireRangeAsync(ct);
         var report = await VerifyAsync(archive, first, last, progress, ct);
+        if (await archive.Place.ExistsAsync(BackupClient.ManifestName, ct))
+            report = report with { Problems = [$"{BackupClient.ManifestName} was added, which a restore would read instead", .. report.Problems] };
         if (owner.ClusterId != Archive.UnknownOwner) return report;
         return report with { Problems = [$"{Archive.OwnerName} is missing or corrupt, so no cluster can add points", .. report.Problems] };
     }

@@ -29,6 +29,9 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     ArchivePoint? _last;
     bool _isAtPoint;
 
+    /// <summary>The files of the loaded point that are encrypted with another key than the current one.</summary>
+    HashSet<string> _outdated = [];
+
     /// <summary>Whether the write of the next point has failed in a way that leaves its outcome unknown.</summary>
     bool _mayHaveWritten;
 
@@ -95,7 +98,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
         var damaged = _damaged.Keys.ToArray();
         foreach (var layer in damaged) _chains.Drop(layer);
         _isAtPoint &= damaged.Length == 0;
-        var renewed = _isAtPoint ? ChainRules.DueForBase(_chains.Chains, ElapsedMs!.Value, retention) : [];
+        var renewed = _isAtPoint ? ChainRules.DueForBase(_chains.Chains, ElapsedMs!.Value, retention, _outdated) : [];
         var cut = await ArchiveCheckpoint.TakeAsync(
             caller, partition => renewed.Contains(partition) ? null : _chains.Find(partition)?.Mark, skipsIdle: _isAtPoint && !HasNews(), ct);
         if (cut.Layers is { } layers)
@@ -156,6 +159,8 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
         (_last, _mayHaveWritten) = (null, false);
         var range = await archive.RangeAsync(ct);
         var newest = range is var (first, last) ? await archive.NewestAsync(first, last, ct) : null;
+        if (archive.Place is EncryptedArchive encrypted && newest is not null)
+            _outdated = await encrypted.FindOldKeysAsync(newest.Layers().Select(layer => layer.File), ct);
         _isAtPoint = newest is not null && newest.Number == range?.Last;
         if (range is not null && !_isAtPoint) _lostFiles ??= $"{Archive.NameOf(Archive.PointPrefix, range.Value.Last)} cannot be read";
 

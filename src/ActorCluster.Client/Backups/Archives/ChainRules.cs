@@ -16,14 +16,18 @@ static class ChainRules
     /// <summary>The size of the bases that one round renews, in addition to the first.</summary>
     const long RenewedBytes = 32 * 1024 * 1024;
 
-    /// <summary>Returns the partitions that get a new base now. An old base is renewed so that deleted data leaves the archive.</summary>
-    public static HashSet<uint> DueForBase(IEnumerable<ArchiveChain> chains, ulong elapsedMs, TimeSpan retention)
+    /// <summary>
+    /// Returns the partitions that get a new base now. An old base is renewed so that deleted data leaves the archive, and a chain with an outdated
+    /// file so that its key can be deleted.
+    /// </summary>
+    public static HashSet<uint> DueForBase(IEnumerable<ArchiveChain> chains, ulong elapsedMs, TimeSpan retention, IReadOnlySet<string> outdated)
     {
         var (due, bytes) = (new HashSet<uint>(), 0L);
-        foreach (var chain in chains.Where(chain => chain.Layers.Count > 1).OrderBy(chain => chain.BaseElapsedMs))
+        foreach (var chain in chains.OrderBy(chain => chain.BaseElapsedMs))
         {
             var isLarge = chain.Layers.Skip(1).Sum(layer => layer.Length) > Math.Max(chain.Layers[0].Length, MinIncrementBytes);
-            if (!isLarge && chain.Layers.Count < MaxLayers && elapsedMs < chain.BaseElapsedMs + retention.TotalMilliseconds) continue;
+            var isOld = chain.Layers.Count > 1 && elapsedMs >= chain.BaseElapsedMs + retention.TotalMilliseconds;
+            if (!isLarge && !isOld && chain.Layers.Count < MaxLayers && !chain.Layers.Any(layer => outdated.Contains(layer.File))) continue;
             due.Add(chain.Partition);
             bytes += chain.Layers[0].Length;
             if (bytes > RenewedBytes) break;

@@ -24,6 +24,9 @@ static class Capabilities
     /// <summary>The level from which a data directory records the last incarnation that it has announced.</summary>
     internal const uint AnnouncedIncarnations = 11;
 
+    /// <summary>The level from which a cluster writes an encrypted continuous backup.</summary>
+    internal const uint EncryptedBackups = 11;
+
     /// <summary>The level from which a data directory records the end of its log.</summary>
     internal const uint RecordedLogEnd = 11;
 
