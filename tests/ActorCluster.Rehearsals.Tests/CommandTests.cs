@@ -32,6 +32,7 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
         Assert.Equal((1, 0), (failed.Code, skipped.Code));
         Assert.Collection(
             failed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
+            line => Assert.Equal("Problems:", line),
             line => Assert.Equal(@"gone: 1 would fail. A grain is stored, but this build has no grain class for the kind. Examples: a\nb", line),
             line => Assert.Matches(@"^tally: 1 would fail\. The state cannot be read: \w+ at TallyState\.Count\. Examples: old$", line),
             line => Assert.Matches(@"^Checked the backup of .* Grains: 3, .* Problems: 2\.$", line));
@@ -58,6 +59,23 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
         _backup.Write([new GrainState(Grain("tally", "a", TallyState)) { StateVersion = 3 }]);
 
         Assert.Contains("The state has version 3, but this build has version 0", (await RunAsync(Rehearse)).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_safe_rollback_passes_with_an_encrypted_backup_and_lists_what_it_does_not_read()
+    {
+        _backup.Write([Grain("tally", "a", """{"Count":1,"Email":"Confidential"}""")]);
+        var (key, encrypted) = (Path.Combine(_backup.Folder, "key"), Path.Combine(_backup.Folder, "encrypted"));
+        var files = Directory.GetFiles(_backup.Folder);
+        await File.WriteAllTextAsync(key, new string('k', 32));
+        var place = new BackupFolder(encrypted).WithKey(key);
+        foreach (var file in files) await place.TryCreateAsync(Path.GetFileName(file), await File.ReadAllBytesAsync(file), Soon);
+
+        var run = await RunAsync($"--ActorCluster:Rehearse={encrypted}", $"--ActorCluster:BackupKey={key}");
+
+        Assert.Contains("1 would keep a value unread. TallyState does not declare the stored property 'Email'", run.Output, StringComparison.Ordinal);
+        Assert.Contains("Unread: 1, not checked: 0. Problems: 0.", run.Output, StringComparison.Ordinal);
+        Assert.Equal(0, run.Code);
     }
 
     [Fact]
@@ -104,7 +122,7 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
             var run = await RunAsync($"--ActorCluster:Rehearse={backup}");
             log.WriteLine($"{backup}: {count} grains in {Stopwatch.GetElapsedTime(began).TotalSeconds:F1} s, peak {run.Peak / Mebibyte} MiB");
 
-            Assert.Contains($"tally: {count / 10} would lose a value", run.Output, StringComparison.Ordinal);
+            Assert.Contains($"tally: {count / 10} would keep a value unread", run.Output, StringComparison.Ordinal);
             Assert.Contains($"Grains: {count},", run.Output, StringComparison.Ordinal);
             Assert.InRange(run.Peak, 1, 256_000_000);
         }

@@ -46,6 +46,30 @@ public sealed class ConversionTests : IDisposable
         Assert.All(findings, Assert.Empty);
     }
 
+    [Theory]
+    [InlineData("""{"Owner":"a","Cents":1,"Email":"b"}""", "Unread Email")]
+    [InlineData("""{"Customer":"a","Cents":1}""", "LosesValue Customer")]
+    [InlineData("""{"Customer":"a","Cents":1,"Limit":5,"Tags":[]}""", "LosesValue Customer, Unread Limit, Unread Tags")]
+    [InlineData("""{"Customer":null,"Cents":1,"Limit":5}""", "Unread Customer, Unread Limit")]
+    [InlineData("""{"Owner":"a","Balance":{"Cents":1}}""", "Unchecked Balance")]
+    public async Task Only_a_property_that_a_missing_member_replaces_is_lost(string stored, string expected)
+    {
+        var findings = await ReadAsync<Wallet>(stored);
+
+        Assert.Equal(expected, string.Join(", ", findings.Select(finding => $"{finding.Outcome} {finding.Cause.Split('\'')[1]}")));
+    }
+
+    [Fact]
+    public async Task A_member_that_may_be_omitted_is_only_a_suspect()
+    {
+        AssertFinding(await ReadAsync<Note>("""{"Id":1,"Body":"a"}"""), Unchecked, "'Body', and no value is stored for 'Text'");
+        AssertFinding(await ReadAsync<Note>("""{"Id":1,"IsPinned":true}"""), Unread, "'IsPinned'.");
+    }
+
+    [Fact]
+    public async Task A_renamed_private_field_does_not_pass() =>
+        Assert.NotEqual(Unread, Assert.Single(await ReadAsync<Counter>("""{"Name":"a","_count":3}""")).Outcome);
+
     [Fact]
     public async Task An_identity_needs_the_spelling_of_its_key()
     {
@@ -70,6 +94,6 @@ public sealed class ConversionTests : IDisposable
         using var host = SourceCluster.Build(_ => { }, services => services.AddGrain<TGrain>("holder"));
         var report = await Rehearsal.RunAsync(host.Services, _backup.Folder);
         Assert.Equal(1, report.Grains);
-        return [.. report.Problems, .. report.Unchecked];
+        return [.. report.Problems, .. report.Unchecked, .. report.Unread];
     }
 }

@@ -17,7 +17,7 @@ public sealed class FindingTests(ShopBackups backups) : IClassFixture<ShopBackup
     {
         var report = await RehearseAsync(services => Register(services.AddGrain<Mailer>()), new() { SkippedKinds = ["gauge"] });
 
-        Assert.Empty(report.Problems.Concat(report.Unchecked));
+        Assert.Empty(report.Problems.Concat(report.Unchecked).Concat(report.Unread));
         Assert.Equal((Carts + 5, (Carts * (CartGrain.Purchases + 1)) + 1), (report.Grains, report.Items));
         Assert.Equal((Carts, (2 * Carts) + 1, 2), (report.Messages, report.Reminders, report.Workflows));
     }
@@ -31,8 +31,30 @@ public sealed class FindingTests(ShopBackups backups) : IClassFixture<ShopBackup
         var finding = Assert.Single((await RehearseAsync<RenamedMember>("cart")).Problems);
 
         Assert.Equal(("cart", LosesValue, Carts), (finding.Kind, finding.Outcome, finding.Count));
-        Assert.Equal("RenamedState does not declare the stored property 'Owner'.", finding.Cause);
+        Assert.Equal(
+            "RenamedState does not declare the stored property 'Owner', and no value is stored for 'Customer'. "
+                + "If it was renamed, add [WireName(\"Owner\")].",
+            finding.Cause);
         Assert.Equal(3, finding.Examples.Count(example => example.StartsWith("cart-", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_rollback_keeps_the_later_members_of_states_items_and_messages()
+    {
+        var report = await RehearseAsync(
+            services => services.AddGrain<EarlierCart>("cart").AddGrain<EarlierMeter>("meter"),
+            new() { SkippedKinds = [.. Kinds.Except(["cart", "meter"])] });
+
+        Assert.Empty(report.Problems.Concat(report.Unchecked));
+        Assert.Equal(
+            [
+                "EarlierLine does not declare the stored property 'Price' in the collection 'history'.",
+                "EarlierLine does not declare the stored property 'Price'.",
+                "EarlierState does not declare the stored property 'Points'.",
+                "google.protobuf.Empty does not declare the stored field 1.",
+            ],
+            report.Unread.Select(finding => finding.Cause));
+        Assert.DoesNotContain("lose", report.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -45,7 +67,7 @@ public sealed class FindingTests(ShopBackups backups) : IClassFixture<ShopBackup
 
     [Fact]
     public async Task A_protobuf_field_with_another_type_loses_its_value() =>
-        AssertProblems(await RehearseAsync<ChangedField>("meter"), (LosesValue, 1, "GrainRef lacks a stored field"));
+        AssertProblems(await RehearseAsync<ChangedField>("meter"), (LosesValue, 1, @"GrainRef\.kind has another type than the stored field 1"));
 
     [Fact]
     public async Task A_migration_runs_and_its_exception_is_named_without_the_message()

@@ -153,6 +153,12 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     /// <summary>Notes that the current object, which has unknown properties, also has one that its type declares.</summary>
     public void NoteDeclared() => _origin?.HasDeclared = true;
 
+    /// <summary>Notes that the current object, which has unknown properties, lacks the property of a stored member.</summary>
+    public void NoteMissing(StoredMember member)
+    {
+        if (_origin is not null) (_origin.Missing ??= []).Add(member);
+    }
+
     /// <summary>Starts an object that does not exist until its constructor arguments are read.</summary>
     public void StartObject() => _enclosing.Push(null);
 

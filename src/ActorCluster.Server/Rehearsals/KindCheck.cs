@@ -66,7 +66,7 @@ sealed class KindCheck
             collection.ReadKey?.Invoke(key);
             var read = collection.Values.Decode(value);
             if (collection.Name[0] == CollectionOfTurn.ReservedPrefix && read.Value is RaisedEvent raised) read = Grain.ReadEvent(raised);
-            foreach (var loss in Causes.LossesOf(read)) Add(RehearsalOutcome.LosesValue, identity, $"{loss} in the collection '{collection.Name}'");
+            foreach (var (outcome, cause) in UndeclaredValues.Of(read, $" in the collection '{collection.Name}'")) Add(outcome, identity, cause);
             if (collection.Values is not JsonCodec json || json.TryWrite(read) is not { } rewritten) return;
             foreach (var (outcome, cause) in Conversions.Of(json.Serializer.Catalog, json.ValueType, value, rewritten))
                 Add(outcome, identity, $"{cause} in the collection '{collection.Name}'");
@@ -112,7 +112,7 @@ sealed class KindCheck
             var migrated = Grain.Options.Read(stored, Grain).State;
             problem = "The state cannot be read";
             var copy = Grain.Model.Read(migrated);
-            foreach (var loss in Causes.LossesOf(new Decoded(copy.Value, copy.Unknown))) Add(RehearsalOutcome.LosesValue, identity, loss);
+            foreach (var (outcome, cause) in UndeclaredValues.Of(new Decoded(copy.Value, copy.Unknown))) Add(outcome, identity, cause);
             if (migrated.IsEmpty) return;
             problem = "The state cannot be stored again";
             var rewritten = Grain.Model.Store(copy.Value!);

@@ -18,6 +18,9 @@ public enum RehearsalOutcome
 
     /// <summary>The outcome is unknown, because the rehearsal does not know how the code uses the data.</summary>
     Unchecked,
+
+    /// <summary>A value would stay stored, but no member would read it. The build has removed the member, or a later build has added it.</summary>
+    Unread,
 }
 
 /// <summary>The stored data of one kind that has the same outcome for the same cause. It contains no stored value.</summary>
@@ -52,6 +55,7 @@ public sealed class RehearsalFinding
             RehearsalOutcome.Fails => "would fail",
             RehearsalOutcome.Pauses => "would pause",
             RehearsalOutcome.LosesValue => "would lose a value",
+            RehearsalOutcome.Unread => "would keep a value unread",
             _ => "not checked",
         };
         return Printable.Of($"{Kind}: {Count} {outcome}. {Cause} Examples: {string.Join(", ", _examples)}");
@@ -94,10 +98,14 @@ public sealed class RehearsalReport
     public long Workflows { get; internal set; }
 
     /// <summary>Gets what would fail, pause or lose a value, ordered by kind. It is empty if the build has passed.</summary>
-    public IReadOnlyList<RehearsalFinding> Problems => [.. Ordered.Where(finding => finding.Outcome != RehearsalOutcome.Unchecked)];
+    public IReadOnlyList<RehearsalFinding> Problems =>
+        [.. Ordered.Where(finding => finding.Outcome is not (RehearsalOutcome.Unchecked or RehearsalOutcome.Unread))];
 
     /// <summary>Gets the data that could not be checked, ordered by kind.</summary>
     public IReadOnlyList<RehearsalFinding> Unchecked => [.. Ordered.Where(finding => finding.Outcome == RehearsalOutcome.Unchecked)];
+
+    /// <summary>Gets the values that would stay stored without a member, ordered by kind. After a rollback, they are expected.</summary>
+    public IReadOnlyList<RehearsalFinding> Unread => [.. Ordered.Where(finding => finding.Outcome == RehearsalOutcome.Unread)];
 
     IEnumerable<RehearsalFinding> Ordered =>
         _findings.Values.OrderBy(finding => finding.Kind, StringComparer.Ordinal).ThenBy(finding => finding.Cause, StringComparer.Ordinal);
@@ -106,11 +114,24 @@ public sealed class RehearsalReport
     public override string ToString()
     {
         var text = new StringBuilder();
-        foreach (var finding in Unchecked.Concat(Problems)) text.AppendLine(finding.ToString());
+
+        // The problems come last, where a terminal shows them.
+        AppendSection("Kept, but not read. This build has removed these members, or a later one has added them:", Unread);
+        AppendSection("Not checked:", Unchecked);
+        AppendSection("Problems:", Problems);
         var part = _sample < 1 ? "a sample of " : "";
         var summary = $"Checked {part}the backup of {BackupPoint.Format(BackupTime)}. Grains: {Grains}, collection items: {Items}, "
-            + $"messages: {Messages}, reminders: {Reminders}, workflows: {Workflows}. Problems: {Problems.Count}.";
+            + $"messages: {Messages}, reminders: {Reminders}, workflows: {Workflows}. "
+            + $"Unread: {Unread.Count}, not checked: {Unchecked.Count}. Problems: {Problems.Count}.";
         return text.Append(summary).ToString();
+
+        void AppendSection(string heading, IReadOnlyList<RehearsalFinding> findings)
+        {
+            if (findings.Count == 0) return;
+            text.AppendLine(heading);
+            foreach (var finding in findings) text.Append("  ").AppendLine(finding.ToString());
+            text.AppendLine();
+        }
     }
 
     /// <param name="outcome">The outcome.</param>

@@ -33,6 +33,28 @@ public sealed record RenamedState(string Customer = "", Dictionary<string, Line>
 
 public sealed class RenamedMember : CartOf<RenamedState>, ICart;
 
+public sealed record EarlierLine(string Sku);
+
+public sealed class EarlierState
+{
+    public string Owner { get; set; } = "";
+
+    public Dictionary<string, EarlierLine> Lines { get; set; } = [];
+}
+
+public sealed class EarlierCart : Grain<EarlierState>, ICart
+{
+    DurableList<EarlierLine> History => GetList<EarlierLine>("history");
+
+    DurableDictionary<long, bool> Visits => GetDictionary<long, bool>("visits");
+
+    public Task Expire(string reason) => Task.FromResult(History.Count);
+
+    public Task Nudge(string text) => Task.FromResult(Visits.Count);
+}
+
+public sealed class EarlierMeter : ReplicatedGrain<Google.Protobuf.WellKnownTypes.Empty>;
+
 public static class Migrations
 {
     public static RenamedState ParseOwner(CartState old) => new($"Customer {int.Parse(old.Owner, CultureInfo.InvariantCulture)}");

@@ -56,3 +56,16 @@ public sealed class Contact
 {
     public string? Email { get; set => field = value?.ToUpperInvariant(); }
 }
+
+public sealed record Wallet(string Owner, int Cents);
+
+public sealed record Note(int Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text = null);
+
+public sealed class Counter
+{
+    int _total;
+
+    public string Name { get; set; } = "";
+
+    public int Next() => ++_total;
+}

@@ -54,6 +54,7 @@ static class MemberReader
         {
             var isMissing = slots[i].Json.ValueKind == JsonValueKind.Undefined && !slots[i].HasValue;
             if (isMissing && members[i].IsHidden && !members[i].MayBeLock) contract.Edits.RestoreMissing(reader, members[i], json, instance);
+            if (isMissing && unknown is not null && members[i].IsStored) reader.NoteMissing(members[i]);
         }
 
         contract.Edits.RestoreUnwritten(reader, json, instance);

@@ -13,6 +13,9 @@ sealed class Origin
     /// <summary>Gets or sets whether an object with unknown properties also has a declared one.</summary>
     public bool HasDeclared { get; set; }
 
+    /// <summary>Gets or sets the stored members that the JSON of an object with unknown properties lacks, or null if it has all.</summary>
+    public List<StoredMember>? Missing { get; set; }
+
     /// <summary>Gets or sets the values that the object's stored members had. Null: it is not an object.</summary>
     public object?[]? Members { get; set; }
 
