@@ -28,7 +28,7 @@ sealed class BackupKeys
     /// <summary>Returns a key for temporary files, which nothing can read after the process has ended.</summary>
     public static BackupKeys CreateTemporary() => new([RandomNumberGenerator.GetBytes(32)]);
 
-    /// <summary>Returns what is wrong with a key file, or null. The text never repeats a path that may be the key itself.</summary>
+    /// <summary>Returns what is wrong with a key file, or null. The text never contains a path that may be the key itself.</summary>
     public static string? FindProblem(string path, out IReadOnlyList<string> secrets)
     {
         secrets = [];

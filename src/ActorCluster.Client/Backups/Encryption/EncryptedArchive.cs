@@ -6,7 +6,7 @@ namespace ActorCluster.Client.Backups;
 /// <summary>Encrypts the files of a location that can hold a continuous backup, and finds those that a rotation of the key must replace.</summary>
 sealed class EncryptedArchive(IArchivePlace place, BackupKeys keys) : EncryptedPlace(place, keys), IArchivePlace
 {
-    /// <summary>The chunks of one request. They suffice for what the reader of a layer requests at once.</summary>
+    /// <summary>The chunks of one request. They cover the range that the reader of a layer reads ahead.</summary>
     const int RequestChunks = 512;
 
     const int HeadersAtOnce = 16;
