@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Turns;
 using ActorCluster.Serialization;
 
 namespace ActorCluster.Rehearsals;
