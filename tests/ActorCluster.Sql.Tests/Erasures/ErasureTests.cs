@@ -33,24 +33,26 @@ public sealed class ErasureTests(TestServers servers)
         Topics = { PersonGrain.Purchases.Name },
     };
 
-    /// <summary>The test of a split also covers rows on disk.</summary>
+    /// <summary>The test of a split also covers rows on disk, and that of lost files covers a backup without a key.</summary>
     public static TheoryData<StatePlace> Places => Sweep.IsLarge ? [StatePlace.Memory, StatePlace.Disk] : [StatePlace.Memory];
 
     [Theory]
     [MemberData(nameof(Places))]
     public async Task An_erased_marker_is_in_no_API_file_mirror_or_restore(StatePlace place)
     {
-        var archive = servers.NewFolder();
-        await using var cluster = await StartAsync(3, options => (options.BackupTo, options.GrainsOn) = (archive, place));
+        var (archive, key) = (servers.NewFolder(), Path.Combine(Directory.CreateDirectory(servers.NewFolder()).FullName, "key"));
+        await File.WriteAllTextAsync(key, new string('a', 32) + new string('5', 32));
+        void WithKey(SqlMirrorOptions options) => options.BackupKey = key;
+        await using var cluster = await StartAsync(3, options => (options.BackupTo, options.BackupKey, options.GrainsOn) = (archive, key, place));
         await using var client = await ConnectAsync(cluster);
         var mirrors = await servers.CreateEachAsync();
         await WriteEverywhereAsync(cluster, client);
         await SnapshotAsync(cluster, client, place);
         var written = await Shop.BackedUpAsync(client, archive);
         var before = TimeProvider.System.GetUtcNow();
-        await using var follower = new Follower(mirrors[0].Options(archive));
+        await using var follower = new Follower(mirrors[0].Options(archive, WithKey));
         await follower.UntilPointAsync(written);
-        foreach (var mirror in mirrors.Skip(1)) await mirror.CopyAsync(archive);
+        foreach (var mirror in mirrors.Skip(1)) await mirror.CopyAsync(archive, WithKey);
         Assert.NotEmpty(FilesWith(Marker, Path.GetDirectoryName(mirrors[0].To)!));
         foreach (var kept in new[] { "log/1.log.damaged", "snapshots/1.snapshot.damaged", "snapshots/1.snapshot.healed", "snapshots/1.diverged" })
             await File.WriteAllTextAsync(Path.Combine(cluster.DataDirectory(1), kept), Marker);
@@ -94,22 +96,24 @@ public sealed class ErasureTests(TestServers servers)
 
         await follower.UntilPointAsync(await Shop.BackedUpAsync(client, archive));
         Assert.Empty(FilesWith(Marker, Path.GetDirectoryName(mirrors[0].To)!));
-        foreach (var mirror in mirrors.Skip(1)) await mirror.CopyAsync(archive);
+        foreach (var mirror in mirrors.Skip(1)) await mirror.CopyAsync(archive, WithKey);
         foreach (var mirror in mirrors) await mirror.ExpectAsync("SELECT email FROM person WHERE email <> ''", OtherMarker);
         foreach (var mirror in await servers.CreateEachAsync())
         {
-            await mirror.CopyAsync(archive, at: before);
+            await mirror.CopyAsync(archive, WithKey, before);
             await mirror.ExpectAsync("SELECT email FROM person WHERE email <> ''", OtherMarker);
             if (mirror.IsSqlite) Assert.Empty(FilesWith(Marker, Path.GetDirectoryName(mirror.To)!));
         }
 
         await client.Repair.DeleteStateAsync("diary", Bob, ifVersion: null, Soon);
-        await Commands.SucceedsAsync("--seeds", cluster.Addresses[0], "grain", "restore", "diary", "--all", "--deleted", "--at", $"{before:O}");
+        await Commands.SucceedsAsync(
+            "--seeds", cluster.Addresses[0], "grain", "restore", "diary", "--all", "--deleted", "--at", $"{before:O}", "--backup-key", key);
         Assert.Equal(Bob, Assert.Single((await client.ListGrains("diary").ToPageAsync(ct: Soon)).Items).Identity);
         await client.Person(Ann).Register(LaterMarker);
         await Shop.BackedUpAsync(client, archive);
-        await ExpectRestoreAsync(archive, before, ExpectErasedAsync);
-        await ExpectRestoreAsync(archive, at: null, async restored => Assert.Equal(LaterMarker, await restored.Person(Ann).Read()));
+        var backup = new BackupFolder(archive).WithKey(key);
+        await ExpectRestoreAsync(backup, before, ExpectErasedAsync);
+        await ExpectRestoreAsync(backup, at: null, async restored => Assert.Equal(LaterMarker, await restored.Person(Ann).Read()));
     }
 
     [Fact]
@@ -294,11 +298,11 @@ public sealed class ErasureTests(TestServers servers)
         Assert.DoesNotContain(page.Events, stored => stored.Key == Ann);
     }
 
-    static async Task ExpectRestoreAsync(string archive, DateTimeOffset? at, Func<ActorClusterClient, Task> expect)
+    static async Task ExpectRestoreAsync(IBackupPlace backup, DateTimeOffset? at, Func<ActorClusterClient, Task> expect)
     {
         await using var cluster = await StartAsync(1, _ => { });
         await using var client = await ConnectAsync(cluster);
-        await client.Backups.RestoreWithOptionsAsync(new BackupFolder(archive), new RestoreOptions { At = at }, ct: Soon);
+        await client.Backups.RestoreWithOptionsAsync(backup, new RestoreOptions { At = at }, ct: Soon);
         await expect(client);
         Assert.Empty(FilesWith(Marker, cluster.DataDirectory(0)));
         Assert.NotEmpty(FilesWith(OtherMarker, cluster.DataDirectory(0)));

@@ -12,7 +12,7 @@ sealed class EncryptedArchive(IArchivePlace place, BackupKeys keys) : EncryptedP
     const int HeadersAtOnce = 16;
 
     /// <summary>The files that retention deletes, and whose successors get the current key.</summary>
-    static readonly string[] ExpiringPrefixes = [Archive.PointPrefix, Archive.DataPrefix, ArchivePin.Prefix];
+    static readonly string[] ExpiringPrefixes = [Archive.PointPrefix, Archive.DataPrefix, ArchivePin.Prefix, ArchivedErasures.Prefix];
 
     readonly IArchivePlace _inner = place;
 
