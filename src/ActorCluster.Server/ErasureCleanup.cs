@@ -62,12 +62,12 @@ sealed partial class ErasureCleanup(
         {
             await Task.Delay(Every, time, _stop.Token);
             var marked = state.Replicas.Where(replica => replica.ErasureMark is not null).ToList();
-            foreach (var replica in marked)
-                if (_recorded.Remove(replica.Partition.Group, out var version)) replica.CleanVersion = version;
+            var isRecordStale = TakeRecorded();
             var isDue = marked.Exists(replica => ErasureRules.IsDue(replica.ErasureMark!, replica.CleanVersion, time.GetUtcNow()));
             Volatile.Write(ref _dueSince, isDue ? Math.Min(_dueSince, time.GetTimestamp()) : long.MaxValue);
             try
             {
+                if (isRecordStale) WriteRecord();
                 if (isDue) await CleanAsync(marked.FindAll(replica => replica.ErasureMark?.Version > replica.CleanVersion));
             }
             catch (Exception e) when (e is IOException or StorageException or UnauthorizedAccessException)
@@ -77,6 +77,21 @@ sealed partial class ErasureCleanup(
                 await Task.Delay(Patience, time, _stop.Token);
             }
         }
+    }
+
+    /// <summary>What a leader sends to repair a replica may hold erased data, so the record of such a replica is void.</summary>
+    /// <returns>Whether the file has such a record.</returns>
+    bool TakeRecorded()
+    {
+        var isStale = false;
+        foreach (var replica in _recorded.Count == 0 ? [] : state.Replicas)
+        {
+            if (!_recorded.Remove(replica.Partition.Group, out var version)) continue;
+            if (replica.StartedSuspect) isStale = true;
+            else replica.CleanVersion = version;
+        }
+
+        return isStale;
     }
 
     async Task CleanAsync(List<PartitionReplica> replicas)
@@ -90,6 +105,11 @@ sealed partial class ErasureCleanup(
         snapshots.PurgeKeptStates();
         foreach (var (replica, version) in purged) replica.CleanVersion = version;
         LogCleaned(purged.Count);
+        WriteRecord();
+    }
+
+    void WriteRecord()
+    {
         var clean = state.Replicas.SelectMany(replica => new[] { replica.Partition.Group.Value, replica.CleanVersion }).ToArray();
         record?.Write(MemoryMarshal.AsBytes(clean.AsSpan()));
     }

@@ -95,6 +95,9 @@ sealed partial class PartitionReplica(
     /// <summary>Gets or sets the version up to which no file of this node holds what the partition has erased. Any thread may use it.</summary>
     internal ulong CleanVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Gets whether the replica has started without some of its data, which it then gets from a leader.</summary>
+    internal bool StartedSuspect { get; } = group.Status.Suspicion is not null;
+
     /// <inheritdoc cref="PartitionStateMachine.RequestUpkeep"/>
     internal void RequestUpkeep(RowUpkeep upkeep) => machine.RequestUpkeep(upkeep);
 

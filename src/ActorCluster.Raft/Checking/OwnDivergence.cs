@@ -10,7 +10,7 @@ sealed class OwnDivergence(RaftNode core)
 
     /// <summary>
     /// Gets a value that indicates whether this replica's state differs from the majority's. If so, the replica serves no requests and does not
-    /// replace its log with a snapshot.
+    /// replace its log with a snapshot, except for an erasure.
     /// </summary>
     public bool IsOwn => Finding is { } found && (found.Index == 0 || found.OddOnes.Contains(core.Self));
 

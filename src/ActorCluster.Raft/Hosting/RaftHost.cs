@@ -227,6 +227,8 @@ sealed partial class RaftHost : IAsyncDisposable
             // Restore outside the lock, which the running groups also take.
             var machine = stateMachine();
             if (recovered.Snapshot is not { } snapshot) return Start(recovered, machine);
+            if (snapshot.IsDiverged && Snapshots.IsMarkedDiverged(recovered.Group))
+                return Start(WithoutSnapshot(recovered, $"snapshot {snapshot.Index} holds a state that has diverged"), machine);
             try
             {
                 Snapshots.Prepare(recovered.Group, snapshot, machine)();
@@ -248,7 +250,7 @@ sealed partial class RaftHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Discards a damaged snapshot and the log entries that follow it. The replica keeps only its term and vote, and a leader must repair it.
+    /// Discards an unusable snapshot and the log entries that follow it. The replica keeps only its term and vote, and a leader must repair it.
     /// </summary>
     RecoveredGroup WithoutSnapshot(RecoveredGroup recovered, string reason)
     {

@@ -50,8 +50,8 @@ sealed class SnapshotWork(
 
     /// <summary>
     /// Gets a value that indicates whether a snapshot may be taken: the store is idle, and entries were applied since the latest snapshot. While the
-    /// log's size is tolerable, a diverged state must not replace the log from which a restart could rebuild a correct state, except
-    /// for an erasure.
+    /// log's size is tolerable, a diverged state must not replace the log from which a restart could rebuild a correct state. An erasure cannot
+    /// wait for that, so its snapshot is marked instead, and a restart discards it.
     /// </summary>
     bool MayTake =>
         _step == SnapshotStep.Idle
@@ -236,12 +236,14 @@ sealed class SnapshotWork(
     {
         Go(SnapshotStep.Idle, SnapshotStep.Taking);
         var index = core.AppliedIndex;
+        var isDiverged = divergence.IsOwn && (stateMachine.MustPurge || core.Snapshot is { IsDiverged: true });
         var captured = stateMachine.CaptureToKeep();
         Invariant.Check(captured.AppliedIndex == index, $"the state was captured at index {captured.AppliedIndex} instead of {index}");
         growth.Restart();
         var meta = index == _newestIndex
             ? core.Snapshot!.Clone()
             : new SnapshotMeta { Index = index, Term = core.TermAt(index)!.Value, Config = core.ConfigAt(index).Clone() };
+        meta.IsDiverged = isDiverged;
         Write(() =>
         {
             try

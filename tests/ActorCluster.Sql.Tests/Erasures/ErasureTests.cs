@@ -5,9 +5,14 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Hosting;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Raft;
+using ActorCluster.Raft.Checking;
+using ActorCluster.Raft.Storage;
 using ActorCluster.Sql.Tests.Fixture;
 using ActorCluster.Web;
 using ActorCluster.Workflows;
@@ -85,6 +90,7 @@ public sealed class ErasureTests(TestServers servers)
             Assert.NotEmpty(FilesWith(OtherMarker, cluster.DataDirectory(node)));
         }
 
+        await ExpectEqualChecksumsAsync(cluster);
         await ExpectErasedAsync(client);
         var retry = await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Once("registration").Person(Ann).Register(Marker));
         Assert.Equal(ErrorCode.Interrupted, retry.Error);
@@ -186,6 +192,46 @@ public sealed class ErasureTests(TestServers servers)
         Assert.Equal(1_000u, (await client.GetSubscribersAsync("large", Soon)).Count);
     }
 
+    [Fact]
+    public async Task A_diverged_replica_loses_the_erased_bytes_and_a_restart_still_repairs_it()
+    {
+        await using var cluster = await StartAsync(3, options => (options.Partitions, options.ReplicaCheckInterval) = (1, TimeSpan.FromSeconds(1)));
+        await using var client = await ConnectAsync(cluster);
+        await client.Person(Ann).Register(Marker);
+        await client.Person(Bob).Register(OtherMarker);
+        var odd = cluster.Nodes.FindIndex(node => GroupOf(node).Status.Role == RaftRole.Follower);
+        var bob = GrainRows.Of(GrainStatePart.KeyOf("person", Bob));
+        await UntilAsync(async () => (await GroupOf(cluster.Nodes[odd]).ReadAsync(LoseBob, Soon)).Ok);
+        await WriteUntilAsync(isDiverged: true);
+
+        var receipt = await client.Repair.EraseAsync(new() { Identity = Ann, Kinds = { "person" }, Topics = { "purchases" }, Now = true }, Soon);
+        Assert.Equal(["n1", "n2", "n3"], receipt.CleanNodes);
+        Assert.True(GroupOf(cluster.Nodes[odd]).Status.IsDiverged);
+        Assert.Empty(FilesWith(Marker, cluster.DataDirectory(odd)));
+
+        await RestartAsync(cluster, odd);
+        await UntilAsync(() => cluster.Nodes[odd].Keyspace.Replicas.Any(replica => replica.CleanVersion > 0));
+        await WriteUntilAsync(isDiverged: false);
+        await ExpectEqualChecksumsAsync(cluster);
+        Assert.Empty(FilesWith(Marker, cluster.DataDirectory(odd)));
+
+        bool LoseBob(IStateMachine machine)
+        {
+            ((IPartitionPart)((PartitionStateMachine)machine).Part<GrainStatePart>()).Rows!.Remove(bob);
+            return true;
+        }
+
+        // Only a write causes a check.
+        Task WriteUntilAsync(bool isDiverged) => UntilAsync(async () =>
+        {
+            await client.Diary("clock").Add("");
+            await Task.Delay(100);
+            return GroupOf(cluster.Nodes[odd]).Status.IsDiverged == isDiverged;
+        });
+
+        static IReplicaGroup GroupOf(ClusterNode node) => node.Keyspace.Replicas.Single().Group;
+    }
+
     [LongFact("ERASURE_PAUSES")]
     public async Task An_erasure_among_many_grains_pauses_no_call_for_half_a_second()
     {
@@ -231,8 +277,18 @@ public sealed class ErasureTests(TestServers servers)
         await cluster.Nodes[node].Joined.WaitAsync(WaitTimeout);
     }
 
-    static List<ulong> SegmentsOf(InProcessCluster cluster) =>
-        Raft.Storage.NodeLog.SegmentsOf(Raft.Storage.OsFileSystem.Instance, Path.Combine(cluster.DataDirectory(0), "log"));
+    static async Task ExpectEqualChecksumsAsync(InProcessCluster cluster)
+    {
+        foreach (var group in cluster.Nodes[0].Keyspace.Replicas.Select(replica => replica.Partition.Group))
+        {
+            var reads = await UntilAsync(
+                () => Task.WhenAll(cluster.Nodes.Select(node => node.Raft.Find(group)!.ReadAsync(machine => machine.Capture(), Soon))),
+                all => Array.TrueForAll(all, read => read.Ok && read.Value!.AppliedIndex == all[0].Value!.AppliedIndex));
+            Assert.Single(reads.Select(read => StateHasher.Of(read.Value!, _ => { })).Distinct());
+        }
+    }
+
+    static List<ulong> SegmentsOf(InProcessCluster cluster) => NodeLog.SegmentsOf(OsFileSystem.Instance, Path.Combine(cluster.DataDirectory(0), "log"));
 
     static async Task WriteEverywhereAsync(InProcessCluster cluster, ActorClusterClient client)
     {
