@@ -232,6 +232,54 @@ public sealed class ErasureTests(TestServers servers)
         static IReplicaGroup GroupOf(ClusterNode node) => node.Keyspace.Replicas.Single().Group;
     }
 
+    [Fact]
+    public async Task A_lost_or_damaged_file_of_erasures_fails_every_reader_of_an_earlier_point()
+    {
+        var archive = servers.NewFolder();
+        await using var cluster = await StartAsync(1, options => options.BackupTo = archive);
+        await using var client = await ConnectAsync(cluster);
+        await client.Person(Ann).Write(Marker);
+        await Shop.BackedUpAsync(client, archive);
+        var before = TimeProvider.System.GetUtcNow();
+        foreach (var identity in new[] { Ann, Bob })
+        {
+            await client.Repair.EraseAsync(new() { Identity = identity, Kinds = { "person" } }, Soon);
+            await Shop.BackedUpAsync(client, archive);
+        }
+
+        await using var empty = await StartAsync(1, _ => { });
+        var mirror = (await servers.CreateEachAsync())[0];
+        string[][] commands =
+        [
+            ["backup", "verify", archive], ["backup", "verify", archive, "--at", $"{before:O}"],
+            ["--seeds", empty.Addresses[0], "backup", "restore", archive, "--at", $"{before:O}"],
+            ["--seeds", cluster.Addresses[0], "grain", "restore", "person", "--all", "--deleted", "--at", $"{before:O}"],
+            ["mirror", archive, "--to", mirror.To, "--at", $"{before:O}"],
+        ];
+        var files = Directory.GetFiles(archive, "erasures-*");
+        Assert.Equal(2, files.Length);
+        foreach (var file in files)
+        {
+            var intact = await File.ReadAllBytesAsync(file);
+            foreach (var content in new[] { null, [], intact[1..], await File.ReadAllBytesAsync(files.Single(other => other != file)) })
+            {
+                if (content is null) File.Delete(file);
+                else await File.WriteAllBytesAsync(file, content);
+                foreach (var command in commands)
+                {
+                    var (code, output) = await Commands.RunAsync(command);
+                    Assert.True(code != 0 && output.Contains(Path.GetFileName(file), StringComparison.Ordinal), $"{command[^3]}: {output}");
+                }
+
+                await mirror.CopyAsync(archive);
+            }
+
+            await File.WriteAllBytesAsync(file, intact);
+        }
+
+        foreach (var command in commands) await Commands.SucceedsAsync(command);
+    }
+
     [LongFact("ERASURE_PAUSES")]
     public async Task An_erasure_among_many_grains_pauses_no_call_for_half_a_second()
     {

@@ -40,6 +40,7 @@ sealed record ArchiveReport(IReadOnlyList<string> Problems, IReadOnlyList<PointR
         var verified = new Dictionary<ArchiveLayer, string?>();
         var restorable = new List<PointRange>();
         var continuesRange = false;
+        var lostErasures = await ArchivedErasures.ReadFilesAsync(archive, first, static _ => { }, ct);
         for (var from = first; from <= last; from += AtOnce)
         {
             var numbers = Enumerable.Range(0, (int)Math.Min(AtOnce, last - from + 1)).Select(i => from + (ulong)i).ToArray();
@@ -48,6 +49,7 @@ sealed record ArchiveReport(IReadOnlyList<string> Problems, IReadOnlyList<PointR
             foreach (var (number, (point, damage)) in numbers.Zip(points))
             {
                 string[] problems = point is null ? [damage!] : [.. point.Layers().Select(layer => verified[layer]).OfType<string>()];
+                if (lostErasures is { } lost && number < lost.Number) problems = [.. problems, lost.Damage];
                 foreach (var problem in problems) lastAffected[problem] = number;
                 if (problems.Length == 0)
                 {

@@ -36,37 +36,61 @@ sealed class ArchivedErasures
         Archive archive, ArchivePoint last, ArchivePoint next, IEnumerable<ErasureRecord> captured, ulong random, CancellationToken ct)
     {
         var file = new ArchiveErasures { Records = { captured.Where(record => Follows(record, last)) } };
-        next.ErasureMark = last.ErasureMark;
+        (file.Point, file.PreviousFile) = (next.Number, last.ErasureFile);
+        (next.ErasureMark, next.ErasureFile) = (last.ErasureMark, last.ErasureFile);
         if (file.Records.Count == 0) return;
         next.ErasureMark = ErasureRules.After(last.ErasureMark, next.Number, next.TakenMs, file.Records.Min(record => record.DelayMs));
-        var name = string.Create(CultureInfo.InvariantCulture, $"{Archive.NameOf(Prefix, next.Number)}-{random:x16}");
+        var name = next.ErasureFile = string.Create(CultureInfo.InvariantCulture, $"{Archive.NameOf(Prefix, next.Number)}-{random:x16}");
         if (!await archive.TryWriteAsync(name, file, ct)) throw new BackupException($"another node has written {name} to {archive.Place}");
     }
 
-    /// <exception cref="BackupException">A file is corrupt.</exception>
+    /// <exception cref="BackupException">A file is missing or corrupt.</exception>
     public static async Task<ArchivedErasures> ReadAsync(Archive archive, ArchivePoint point, CancellationToken ct)
     {
         var erasures = new ArchivedErasures();
-        await foreach (var name in archive.Place.ListAsync(Prefix, ct))
+        var loss = await ReadFilesAsync(archive, point.Number, file =>
         {
-            // A name with a dot is that of an unfinished file. A failed round can leave a file whose point is written later.
-            if (Archive.NumberOf(Prefix, name) is not { } number || number <= point.Number || name.Contains('.', StringComparison.Ordinal)) continue;
+            foreach (var record in file.Records.Where(record => Follows(record, point)))
+            {
+                erasures._hashes.Add(record.Hash);
+                erasures._digests.UnionWith(record.Digests);
+                erasures.LastPoint = Math.Max(erasures.LastPoint, file.Point);
+            }
+        }, ct);
+        return loss is not var (_, damage) ? erasures : throw new BackupException(
+            $"{damage}, so this point would bring erased data back; replace that file from a copy, or use a later point, "
+            + "which 'actorctl backup verify' lists");
+    }
+
+    /// <summary>Reads the files that a point needs, newest first. The newest point names the first one, and each file names the next.</summary>
+    /// <returns>Null, or the first damage. It affects all points before that number.</returns>
+    public static async Task<(ulong Number, string Damage)?> ReadFilesAsync(
+        Archive archive, ulong point, Action<ArchiveErasures> use, CancellationToken ct)
+    {
+        var newest = await archive.NewestAsync(point, (await archive.RequireRangeAsync(ct)).Last, ct);
+
+        // Only a listing finds the files of points that are damaged or lost. A name with a dot is that of an unfinished file.
+        var unnamed = await archive.Place.ListAsync(Prefix, ct)
+            .Where(name => Archive.NumberOf(Prefix, name) > (newest?.Number ?? point) && !name.Contains('.', StringComparison.Ordinal))
+            .ToListAsync(ct);
+        var names = new SortedSet<string>([.. unnamed, newest?.ErasureFile ?? ""], StringComparer.Ordinal);
+        while (names.Max is { } name && Archive.NumberOf(Prefix, name) is { } number && number > point)
+        {
+            names.Remove(name);
             try
             {
-                foreach (var record in (await archive.ReadAsync(name, ArchiveErasures.Parser, ct)).Records.Where(record => Follows(record, point)))
-                {
-                    erasures._hashes.Add(record.Hash);
-                    erasures._digests.UnionWith(record.Digests);
-                    erasures.LastPoint = Math.Max(erasures.LastPoint, number);
-                }
+                var file = await archive.ReadAsync(name, ArchiveErasures.Parser, ct);
+                if (file.Point != number) return (number, $"{name} is corrupt: it belongs to point {file.Point}");
+                if (Archive.NumberOf(Prefix, file.PreviousFile) < number) names.Add(file.PreviousFile);
+                use(file);
             }
             catch (Exception e) when (Archive.DamageOf(name, e) is { } damage)
             {
-                throw new BackupException($"{damage}; to use this point without those erasures, delete that file, and erase again afterward", e);
+                return (number, damage);
             }
         }
 
-        return erasures;
+        return null;
     }
 
     /// <summary>Returns a record without its erased data. If nothing remains, it is a deletion.</summary>
