@@ -71,6 +71,46 @@ public sealed class DashboardConfirmationTests(OperatorSession session)
     }
 
     [BrowserFact]
+    public async Task An_erasure_follows_its_dry_run_and_shows_its_receipt_even_after_Back()
+    {
+        foreach (var identity in new[] { "erased", "erased-late" }) await session.Client.Parcel(identity).Label($"Ann of {identity}");
+        var window = await session.OpenAsync("grain?kind=parcel&identity=erased");
+        var page = window.Page;
+        var dryRuns = await window.HoldAsync("POST", "v1/erasures");
+        await page.DblClickAsync(Button("Erase"));
+        await page.ClickAsync(Button("Erase"));
+        dryRuns.Release();
+        await window.ShowsAsync("dialog", "Erase parcel/erased? A dry run has found the stored grain");
+        await page.ClickAsync(No);
+        Assert.Equal((1, true), (dryRuns.Count, await ExistsAsync("erased")));
+
+        await page.ClickAsync(Button("Edit state"));
+        await page.WaitForSelectorAsync("#grain-cards textarea");
+        await page.ClickAsync(Button("Erase"));
+        await page.DblClickAsync(Yes);
+        await window.ShowsAsync("#grain-reply", "Manual backups");
+        await window.ShowsAsync("#state", "no stored state");
+        await window.ExamineAsync("erasure-receipt");
+        Assert.Equal((3, false, true), (dryRuns.Count, await ExistsAsync("erased"), await ExistsAsync("erased-late")));
+
+        await window.NavigateAsync("grain?kind=parcel&identity=erased-late");
+        await window.ShowsAsync("#state", "Ann of erased-late");
+        await page.ClickAsync(Button("Erase"));
+        await window.ShowsAsync("dialog", "Erase parcel/erased-late?");
+        var erasures = await window.HoldAsync("POST", "v1/erasures");
+        await page.ClickAsync(Yes);
+        await erasures.Arrived;
+        await page.GoBackAsync();
+        await window.ClosesDialogAsync();
+        erasures.Release();
+        await window.ShowsAsync("#outcomes", "Erasure of parcel/erased-late");
+        await window.ShowsAsync("#outcomes", "Manual backups");
+        Assert.Equal(("", false), (await page.TextContentAsync("#grain-reply"), await ExistsAsync("erased-late")));
+
+        async Task<bool> ExistsAsync(string identity) => (await session.Client.Repair.InspectAsync("parcel", identity, Soon)).Version > 0;
+    }
+
+    [BrowserFact]
     public async Task Back_closes_a_dialog_and_a_late_outcome_names_its_own_grain()
     {
         foreach (var identity in new[] { "first", "second" }) await session.Client.Parcel(identity).Label(identity);

@@ -1,7 +1,7 @@
 // The dialog that confirms every action.
 import { Change } from './change.js';
 import { $, h, say } from './dom.js';
-import { announceOutcome, visit } from './visit.js';
+import { announce, announceOutcome, visit } from './visit.js';
 
 // A key that is held down would otherwise press each button that receives the focus.
 addEventListener('keydown', event => {
@@ -16,8 +16,9 @@ addEventListener('keydown', event => {
  * @param fields the inputs by their labels.
  * @param conflict explains a failed precondition.
  * @param late replaces the report of a success after the user has navigated.
+ * @param lateResult does that with an element, which it builds from the text of the response.
  */
-export function decide(question, request, done, { fields = {}, conflict, late } = {}) {
+export function decide(question, request, done, { fields = {}, conflict, late, lateResult } = {}) {
   if ($('dialog[open]')) return;
   const [left, change] = [visit(), new Change()];
   const said = h('p', { role: 'alert' });
@@ -49,6 +50,7 @@ export function decide(question, request, done, { fields = {}, conflict, late } 
   async function confirm() {
     show('Waiting for the response. The request can no longer be canceled.', true);
     const { text, problem } = request ? await change.send(request, conflict) : {};
+    if (left.aborted && !problem && lateResult) return announce(lateResult(text));
     if (left.aborted || (problem && !dialog.open)) return announceOutcome(question, problem ?? late);
     if (problem) {
       show(problem, false);

@@ -4,6 +4,7 @@ import { collectionsCard } from './collections.js';
 import { decide } from './dialog.js';
 import { $, h, say } from './dom.js';
 import { callMethod } from './grain-call.js';
+import { eraseGrain } from './grain-erasure.js';
 import { mayRepair } from './operator.js';
 import { action, card, code, exclusive, facts, grainLink, hashOf, kindLink, note, stackTrace, table } from './parts.js';
 import { stateEditor } from './state-editor.js';
@@ -43,7 +44,8 @@ export class Grain {
       return this.#say(`${done} ${error.message}`.trim(), false);
     }
     $('#grain-actions').replaceChildren(refresh, this.#opener('Call a method', () => this.#call()), ...mayRepair()
-      ? [this.#repair('Deactivate', `Deactivate ${this.#name}? The next call loads it again.`, 'POST', () => 'deactivate', 'The grain was deactivated.')]
+      ? [this.#repair('Deactivate', `Deactivate ${this.#name}? The next call loads it again.`, 'POST', () => 'deactivate', 'The grain was deactivated.'),
+        this.#opener('Erase', left => this.#erase(left))]
       : []);
     $('#grain-cards').replaceChildren(
       h('div', {}, this.#stateCard(grain), exceptionCard(grain), collectionsCard(this.#path, grain.collections), this.#remindersCard(grain), sendsCard(grain), lettersCard(grain)),
@@ -77,6 +79,15 @@ export class Grain {
     return callMethod(this.#kind, this.#identity, (method, reply) => {
       $('#grain-reply').replaceChildren(card(`Reply of ${method}`, code(indent(reply || 'null'))));
       return this.#load();
+    });
+  }
+
+  /** An open editor would still show the erased state, and could store it again. */
+  #erase(left) {
+    return eraseGrain(this.#kind, this.#identity, left, receipt => {
+      this.#editor = undefined;
+      $('#grain-reply').replaceChildren(receipt);
+      return this.#load('The grain was erased.');
     });
   }
 
