@@ -70,8 +70,9 @@ sealed partial class ErasureCleanup(
                 if (isRecordStale) WriteRecord();
                 if (isDue) await CleanAsync(marked.FindAll(replica => replica.ErasureMark?.Version > replica.CleanVersion));
             }
-            catch (Exception e) when (e is IOException or StorageException or UnauthorizedAccessException)
+            catch (Exception e) when (!_stop.IsCancellationRequested)
             {
+                // No error may end the loop, because nothing else keeps the deadline.
                 _obstacle = e.Message;
                 LogFailed(e);
                 await Task.Delay(Patience, time, _stop.Token);

@@ -11,7 +11,7 @@ static class RemainingCopies
     public static bool AwaitsBackup(ErasureReceipt receipt, EraseFindings status) =>
         status.BackupRetentionMs > 0 && status.BackupRestorableMs <= receipt.ErasedMs;
 
-    public static IEnumerable<RemainingCopy> Of(ErasureReceipt receipt, EraseFindings status)
+    public static IEnumerable<RemainingCopy> Of(ErasureReceipt receipt, EraseFindings status, bool hasWorkflows)
     {
         var deadlineMs = receipt.ErasedMs + (ulong)ErasureRules.Deadline.TotalMilliseconds;
         if (status.PendingNodes.Count > 0)
@@ -32,12 +32,22 @@ static class RemainingCopies
                 receipt.ErasedMs + (2 * status.BackupRetentionMs) + (ulong)RetentionSlack.TotalMilliseconds);
             yield return Copy("sqlite-mirrors", "The file of a SQLite mirror, if it follows the backup and no query blocks it.", deadlineMs);
             yield return Copy("other-mirrors", "Mirrors that are not updated, and PostgreSQL's dead rows, write-ahead log and backups.");
+            yield return Copy(
+                "restores",
+                "A restore of an earlier time brings back the events of plain topics, and subscriptions to topics that have had more than 1,000 "
+                + "subscribers. An actorctl or a mirror from before release 0.8.0 brings back everything.");
         }
 
+        if (hasWorkflows) yield return Copy("child-workflows", "Child workflows, which have IDs of their own. Erase them separately.");
+        yield return Copy("earlier-replies", "Stored replies from before the upgrade to release 0.8.0, until their sessions end.");
+        yield return Copy("exceptions", "The grains' recent exceptions, in the memory of nodes that were unreachable.");
         yield return Copy("manual-backups", "Manual backups, exports, and the archives of earlier clusters or locations.");
         yield return Copy("application", "Copies in other grains, workflows, keys, tables, plain topics, SignalR hubs, logs and other systems.");
         yield return Copy("identity", "The identity itself, in audit entries, logs, idempotency keys and the index of a keyed topic.");
-        yield return Copy("disks", "The memory of processes, freed disk blocks, volume snapshots, and nodes that were removed or hold no replica.");
+        yield return Copy(
+            "disks",
+            "The memory of processes, freed disk blocks, volume snapshots, interrupted snapshot transfers, and nodes that were removed or hold no "
+            + "replica.");
     }
 
     static RemainingCopy Copy(string location, string description, ulong untilMs = 0) =>

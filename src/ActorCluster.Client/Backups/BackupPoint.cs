@@ -13,9 +13,6 @@ sealed class BackupPoint
 
     const int ReadAtOnce = 4;
 
-    /// <summary>The capability level from which a cluster knows erased messages and events.</summary>
-    const uint ErasureLevel = 11;
-
     readonly IBackupPlace _place;
     readonly ArchivePoint? _point;
     ArchivedErasures _erasures = ArchivedErasures.None;
@@ -51,7 +48,7 @@ sealed class BackupPoint
         var point = Of(archive, await archive.ReadOwnerAsync(ct), await archive.PointAtAsync(at, ct));
         if (at is null) return point; // The newest point has no later erasures.
         point._erasures = await ArchivedErasures.ReadAsync(archive, point._point!, ct);
-        if (!point._erasures.IsEmpty) point.Manifest.Capability = Math.Max(point.Manifest.Capability, ErasureLevel);
+        if (!point._erasures.IsEmpty) point.Manifest.Capability = Math.Max(point.Manifest.Capability, ArchivedErasures.Level);
         return point;
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
@@ -278,6 +279,16 @@ public sealed class ErasureTests(TestServers servers)
         }
 
         foreach (var command in commands) await Commands.SucceedsAsync(command);
+    }
+
+    [Fact]
+    public void A_receipt_can_name_every_location_of_the_guide()
+    {
+        var root = typeof(ErasureTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(each => each.Key == "RepositoryRoot").Value!;
+        var rows = File.ReadLines(Path.Combine(root, "docs/guides/personal-data.md")).Where(line => line.StartsWith("| `", StringComparison.Ordinal));
+        var status = new EraseFindings { PendingNodes = { "n1" }, BackupRetentionMs = 1 };
+        var copies = Calls.RemainingCopies.Of(new() { SentMessages = 1 }, status, hasWorkflows: true);
+        Assert.Equal(rows.Select(row => row.Split('`')[1]), copies.Select(copy => copy.Location));
     }
 
     [LongFact("ERASURE_PAUSES")]

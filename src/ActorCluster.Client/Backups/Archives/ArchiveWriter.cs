@@ -3,6 +3,7 @@ using ActorCluster.Calls;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Client.Backups;
 
@@ -186,6 +187,10 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
 
     async Task CommitAsync(ArchiveCheckpoint cut, uint capability, ArchiveGap? gap, CancellationToken ct)
     {
+        // A partition that has an erasure proves the level, which may have risen since the round began.
+        List<ErasureRecord> erasures = [.. cut.Parts.SelectMany(part => part.Reply.Erasures)];
+        if (erasures.Count > 0) capability = Math.Max(capability, ArchivedErasures.Level);
+        ulong VersionOf(CutReply reply) => capability >= ArchivedErasures.Level ? reply.Version : 0;
         var point = new ArchivePoint
         {
             Number = _last!.Number + 1,
@@ -193,7 +198,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             UnchangedUntilMs = RestorableMs,
             ElapsedMs = ElapsedMs!.Value,
             OrderedFrom = cut.TakenMs < _last.TakenMs ? _last.Number + 1 : _last.OrderedFrom,
-            Chains = { cut.Parts.Select(part => new ArchiveChain(_chains.Find(part.Range.Partition)) { Version = part.Reply.Version }) },
+            Chains = { cut.Parts.Select(part => new ArchiveChain(_chains.Find(part.Range.Partition)) { Version = VersionOf(part.Reply) }) },
             Capability = capability,
             IsVerified = _isVerified,
             WrittenBytes = _chains.WrittenBytes,
@@ -201,7 +206,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             Schemas = { SchemasAfter(_last.Schemas) },
         };
         point.History = ArchiveTimeline.Next(_last.History, point, gap, [.. Versions()], retention);
-        await ArchivedErasures.WriteAsync(archive, _last, point, cut.Parts.SelectMany(part => part.Reply.Erasures), caller.DrawNumber(), ct);
+        await ArchivedErasures.WriteAsync(archive, _last, point, erasures, caller.DrawNumber(), ct);
         _mayHaveWritten = true;
         var isWritten = await archive.TryWriteAsync(point, ct);
         _mayHaveWritten = false;

@@ -17,6 +17,9 @@ sealed class ArchivedErasures
 {
     public const string Prefix = "erasures-";
 
+    /// <summary>The capability level from which a cluster knows erasures.</summary>
+    public const uint Level = 11;
+
     readonly HashSet<ulong> _hashes = [];
     readonly HashSet<ByteString> _digests = [];
 
