@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Reflection;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
@@ -291,6 +292,110 @@ public sealed class ErasureTests(TestServers servers)
         Assert.Equal(rows.Select(row => row.Split('`')[1]), copies.Select(copy => copy.Location));
     }
 
+    [Fact]
+    public async Task A_grain_on_an_application_node_is_erased_with_its_activation_and_its_exception()
+    {
+        await using var storage = await InProcessCluster.StartAsync(1, configure: options => options.Partitions = 2);
+        var kinds = new GrainKinds();
+        AddKinds(kinds);
+        var options = new ActorClusterOptions { Storage = false, Name = "a1", Seeds = [storage.Addresses[0]] };
+        options.RequestTimeout = TimeSpan.FromSeconds(30);
+        await using var application = new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds });
+        await application.StartAsync();
+        await application.Joined.WaitAsync(WaitTimeout);
+        await using var client = await ConnectAsync(storage);
+        await client.Person(Bob).Register(OtherMarker);
+        await client.Person(Ann).Register(Marker);
+        await client.Person(Ann).Confirm();
+        await Assert.ThrowsAnyAsync<Exception>(() => client.Person(Ann).Reject(Marker));
+        await UntilAsync(() => client.Repair.InspectAsync("person", Ann, Soon), grain => grain is { LastException: not null, ActiveOn: "a1" });
+
+        // A client that never calls again leaves its last reply in its session.
+        await using var idle = await ConnectAsync(storage);
+        await idle.Person(Ann).Register(Marker);
+        var request = new ErasureRequest { Identity = Ann, Kinds = { "person" }, Topics = { "purchases" }, Now = true };
+        Assert.Equal(["n1"], (await application.Repair.EraseAsync(request, Soon)).CleanNodes);
+        Assert.True(await client.Repair.InspectAsync("person", Ann, Soon) is { Version: 0, LastException: null, ActiveOn: "" });
+        Assert.Empty(FilesWith(Marker, storage.DataDirectory(0)));
+        Assert.Equal(("", OtherMarker), (await client.Person(Ann).Read(), await client.Person(Bob).Read()));
+    }
+
+    [Fact]
+    public async Task A_node_with_a_full_disk_warns_that_its_cleanup_is_overdue_and_finishes_it_later()
+    {
+        var (time, disk) = (new JumpingTime(), new FullDisk());
+        await using var cluster = await InProcessCluster.StartAsync(
+            1, AddKinds, options => options.Partitions = 1, time, (_, setup) => setup with { Files = disk });
+        await using var client = await ConnectAsync(cluster);
+        await client.Person(Ann).Write(Marker);
+        await client.Person(Bob).Write(OtherMarker);
+        disk.IsFull = true;
+        var receipt = await client.Repair.EraseAsync(new() { Identity = Ann, Kinds = { "person" } }, Soon);
+        Assert.Empty(receipt.CleanNodes);
+        await PassUntilAsync(TimeSpan.FromMinutes(10), IsOverdue);
+        Assert.InRange(time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds((long)receipt.ErasedMs), TimeSpan.FromHours(13), TimeSpan.MaxValue);
+        Assert.Equal(0ul, cluster.Nodes[0].Keyspace.Replicas.Single().CleanVersion);
+        Assert.NotEmpty(FilesWith(Marker, cluster.DataDirectory(0)));
+
+        disk.IsFull = false;
+        await PassUntilAsync(TimeSpan.FromSeconds(5), () => !IsOverdue());
+        Assert.Empty(FilesWith(Marker, cluster.DataDirectory(0)));
+        Assert.NotEmpty(FilesWith(OtherMarker, cluster.DataDirectory(0)));
+
+        bool IsOverdue() => cluster.Nodes[0].Warnings.Any(warning => warning.Contains("still hold erased data", StringComparison.Ordinal));
+
+        Task PassUntilAsync(TimeSpan step, Func<bool> condition) => UntilAsync(() =>
+        {
+            time.Jump(step);
+            return condition();
+        });
+    }
+
+    [LongFact("ERASURE_KILLS")]
+    public async Task A_process_that_is_killed_during_an_erasure_or_its_cleanup_finishes_it_and_loses_nothing_else()
+    {
+        var (seeds, folder) = (Ports.TakeAddresses(3), Directory.CreateDirectory(servers.NewFolder()).FullName);
+        var program = Programs.PathOf("tests/Programs/PurseNode", "PurseNode.dll");
+        var nodes = seeds.Select((address, i) => new ServerProcess($"n{i}", new(IPAddress.Loopback, 0), $"{folder}/n{i}.log", "dotnet",
+        [
+            program, "node", "--name", $"n{i}", "--listen", address, "--seeds", string.Join(',', seeds), "--expect", "3", "--partitions", "2",
+            "--data", $"{folder}/n{i}", "--request-timeout", "60s", $"--ActorCluster:GrainsOn={(i == 0 ? "memory" : "disk")}",
+        ])).ToList();
+        try
+        {
+            nodes.ForEach(node => node.Start());
+            await using var client = await ActorClusterClient.ConnectAsync(seeds, new() { RequestTimeout = WaitTimeout });
+            await ImportAsync(Bob, OtherMarker);
+            for (var round = 0; round < 6; round++)
+            {
+                await ImportAsync($"ann{round}", Marker);
+                var request = new ErasureRequest { Identity = $"ann{round}", Kinds = { "dossier" }, Now = true };
+                var interrupted = client.Repair.EraseAsync(request, Soon);
+
+                // The cleanup begins within a second.
+                await Task.Delay(round * round * 40);
+                nodes[round % 3].Kill();
+                nodes[round % 3].Start();
+                await ((Task)interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                if (interrupted is not { IsCompletedSuccessfully: true } || (await interrupted).CleanNodes.Count < 3)
+                    await UntilAsync(() => client.Repair.EraseAsync(request, Soon), receipt => receipt.CleanNodes.Count == 3);
+                Assert.Empty(FilesWith(Marker, folder));
+                Assert.Equal(Bob, Assert.Single((await client.ListGrains("dossier").ToPageAsync(ct: Soon)).Items).Identity);
+                foreach (var node in nodes) Assert.NotEmpty(FilesWith(OtherMarker, $"{folder}/{node.Name}"));
+            }
+
+            async Task ImportAsync(string identity, string text)
+            {
+                using var line = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(new { identity, state = new { Text = text } }));
+                await client.Transfer.ImportAsync("dossier", line, ct: Soon);
+            }
+        }
+        finally
+        {
+            nodes.ForEach(node => node.Dispose());
+        }
+    }
+
     [LongFact("ERASURE_PAUSES")]
     public async Task An_erasure_among_many_grains_pauses_no_call_for_half_a_second()
     {
@@ -439,5 +544,14 @@ public sealed class ErasureTests(TestServers servers)
         {
             return false;
         }
+    }
+
+    /// <summary>A disk that has space for the log, but not for snapshots.</summary>
+    sealed class FullDisk() : FileSystemDecorator(OsFileSystem.Instance)
+    {
+        public bool IsFull { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+        public override IStorageFile Open(string path, FileOpening mode) =>
+            IsFull && path.EndsWith(".snapshot.new", StringComparison.Ordinal) ? throw new DiskFullException(path) : Files.Open(path, mode);
     }
 }
