@@ -104,6 +104,8 @@ public sealed class LifetimeTests : RuleTest
             Assert.Equal(identities[..7], (await all.Active().ToPageAsync(7)).Items.Select(grain => grain.Identity));
             Assert.Equal((0, 50), (await all.CountAsync(), await all.Active().WithPrefix("1").CountAsync()));
             await Assert.ThrowsAsync<GrainCallException>(() => all.Active().Where("Cents = 0").AllowScan().CountAsync());
+            var withStates = await Assert.ThrowsAsync<GrainCallException>(() => all.Active().WithState().ToPageAsync());
+            Assert.Contains("the request for states", withStates.Message, StringComparison.Ordinal);
         });
     }
 

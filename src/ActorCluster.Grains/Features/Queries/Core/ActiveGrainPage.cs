@@ -10,6 +10,9 @@ namespace ActorCluster.Grains.Features.Queries;
 /// <summary>Lists or counts the active grains of a partition. Their positions are those of a list of stored grains.</summary>
 static class ActiveGrainPage
 {
+    const string Unsupported =
+        $"'{ChangeNames.Active} = true' can be combined only with a prefix; remove other conditions, the order and the request for states";
+
     public static bool IsRequested(GrainQuerySpec query) => query.Conditions.Any(condition => StatePath.AreSame(condition.Path, ChangeNames.Active));
 
     /// <param name="request">A request for which <see cref="IsRequested"/> holds.</param>
@@ -18,7 +21,7 @@ static class ActiveGrainPage
     public static GrainQueryReply Of(GrainQueryRequest request, IEnumerable<string> active, IRowReader rows)
     {
         var query = request.Query;
-        if (!IsSupported(query)) return new() { Failure = QueryRules.Invalid($"'{ChangeNames.Active} = true' can be combined only with a prefix") };
+        if (!IsSupported(query)) return new() { Failure = QueryRules.Invalid(Unsupported) };
         var hashes = new HashRange(request.Slice.FirstHash, request.Slice.LastHash);
         var after = request.Slice.After.ToByteArray();
         var found = active
