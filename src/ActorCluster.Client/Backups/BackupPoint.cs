@@ -46,8 +46,7 @@ sealed class BackupPoint
         var archive = await Archive.FindAsync(place, ct) ?? throw new BackupException(
             $"{place} does not contain a complete backup: {BackupClient.ManifestName} is missing, and so is {Archive.OwnerName}");
         var point = Of(archive, await archive.ReadOwnerAsync(ct), await archive.PointAtAsync(at, ct));
-        if (at is null) return point; // The newest point has no later erasures.
-        point._erasures = await ArchivedErasures.ReadAsync(archive, point._point!, ct);
+        point._erasures = await ArchivedErasures.ReadAsync(archive, point._point!, isNewest: at is null, ct);
         if (!point._erasures.IsEmpty) point.Manifest.Capability = Math.Max(point.Manifest.Capability, ArchivedErasures.Level);
         return point;
     }

@@ -82,7 +82,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 
         var applied = await _points.FindAsync((ulong)State.Point, State.PointHash, ct);
         var target = at is { } past ? await _points.AtAsync(past, ct) : await _points.NewestAsync(applied, ct);
-        _erasures = at is null ? ArchivedErasures.None : await ArchivedErasures.ReadAsync(archive, target, ct);
+        _erasures = at is null ? ArchivedErasures.None : await ArchivedErasures.ReadAsync(archive, target, isNewest: false, ct);
         var next = State with
         {
             ClusterId = clusterId,

@@ -9,7 +9,6 @@ using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Hosting;
-using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft;
@@ -219,7 +218,7 @@ public sealed class ErasureTests(TestServers servers)
 
         bool LoseBob(IStateMachine machine)
         {
-            ((IPartitionPart)((PartitionStateMachine)machine).Part<GrainStatePart>()).Rows!.Remove(bob);
+            ((Keyspace.IPartitionPart)((Keyspace.PartitionStateMachine)machine).Part<GrainStatePart>()).Rows!.Remove(bob);
             return true;
         }
 

@@ -40,7 +40,8 @@ sealed record ArchiveReport(IReadOnlyList<string> Problems, IReadOnlyList<PointR
         var verified = new Dictionary<ArchiveLayer, string?>();
         var restorable = new List<PointRange>();
         var continuesRange = false;
-        var lostErasures = await ArchivedErasures.ReadFilesAsync(archive, first, static _ => { }, ct);
+        var newest = await archive.NewestAsync(first, (await archive.RequireRangeAsync(ct)).Last, ct);
+        var lostErasures = await ArchivedErasures.ReadFilesAsync(archive, first, newest, static _ => { }, ct);
         for (var from = first; from <= last; from += AtOnce)
         {
             var numbers = Enumerable.Range(0, (int)Math.Min(AtOnce, last - from + 1)).Select(i => from + (ulong)i).ToArray();

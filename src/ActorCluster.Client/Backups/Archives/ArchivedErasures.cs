@@ -48,10 +48,11 @@ sealed class ArchivedErasures
     }
 
     /// <exception cref="BackupException">A file is missing or corrupt.</exception>
-    public static async Task<ArchivedErasures> ReadAsync(Archive archive, ArchivePoint point, CancellationToken ct)
+    public static async Task<ArchivedErasures> ReadAsync(Archive archive, ArchivePoint point, bool isNewest, CancellationToken ct)
     {
+        var newest = isNewest ? point : await archive.NewestAsync(point.Number, (await archive.RequireRangeAsync(ct)).Last, ct);
         var erasures = new ArchivedErasures();
-        var loss = await ReadFilesAsync(archive, point.Number, file =>
+        var loss = await ReadFilesAsync(archive, point.Number, newest, file =>
         {
             foreach (var record in file.Records.Where(record => Follows(record, point)))
             {
@@ -68,10 +69,8 @@ sealed class ArchivedErasures
     /// <summary>Reads the files that a point needs, newest first. The newest point names the first one, and each file names the next.</summary>
     /// <returns>Null, or the first damage. It affects all points before that number.</returns>
     public static async Task<(ulong Number, string Damage)?> ReadFilesAsync(
-        Archive archive, ulong point, Action<ArchiveErasures> use, CancellationToken ct)
+        Archive archive, ulong point, ArchivePoint? newest, Action<ArchiveErasures> use, CancellationToken ct)
     {
-        var newest = await archive.NewestAsync(point, (await archive.RequireRangeAsync(ct)).Last, ct);
-
         // Only a listing finds the files of points that are damaged or lost. A name with a dot is that of an unfinished file.
         var unnamed = await archive.Place.ListAsync(Prefix, ct)
             .Where(name => Archive.NumberOf(Prefix, name) > (newest?.Number ?? point) && !name.Contains('.', StringComparison.Ordinal))
