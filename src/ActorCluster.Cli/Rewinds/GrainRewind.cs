@@ -77,6 +77,8 @@ sealed class GrainRewind(ActorClusterClient client, BackupPoint point, RewindReq
     async ValueTask<RewindOutcome> DecideAsync(FoundGrain live, GrainState? earlier)
     {
         var outcome = RewindRules.Decide(request, live, earlier);
+        if (outcome.Writes && point.IsErased(request.Kind, live.Identity))
+            return outcome with { Status = RewindStatus.Conflict, Reason = "it was erased and created again" };
         if (outcome.Status != RewindStatus.Unchanged || earlier is null || RewindRules.EarlierRewind(request, live) is not { } rewind) return outcome;
         var current = await _calls.ReadAsync(new ExportPart { Identity = live.Identity }, ct);
         return RewindRules.DecideReminders(request, rewind, current.Grains.SingleOrDefault() ?? new(), earlier);

@@ -118,6 +118,9 @@ sealed class BackupPoint
     public IAsyncEnumerable<ArchivedGrain> ReadGrainsAsync(string kind, IEnumerable<string>? identities, CancellationToken ct) =>
         Grains.ReadAsync(kind, identities, ct);
 
+    /// <summary>Returns whether a grain has been erased since this point.</summary>
+    public bool IsErased(string kind, string identity) => _erasures.IsErased(kind, identity);
+
     /// <summary>Returns a reader for the records of a partition, or null for a manual backup, which has no index.</summary>
     public ChainReader? ChainOf(BackupPart part) => ChainOf(part, _erasures);
 

@@ -118,6 +118,10 @@ public sealed class ErasureTests(TestServers servers)
         Assert.Equal(Bob, Assert.Single((await client.ListGrains("diary").ToPageAsync(ct: Soon)).Items).Identity);
         await client.Person(Ann).Register(LaterMarker);
         await Shop.BackedUpAsync(client, archive);
+        var (_, rewound) = await Commands.RunAsync(
+            ["--seeds", cluster.Addresses[0], "grain", "restore", "person", Ann, "--at", $"{before:O}", "--backup-key", key]);
+        Assert.Contains("it was erased and created again", rewound, StringComparison.Ordinal);
+        Assert.Equal(LaterMarker, await client.Person(Ann).Read());
         var backup = new BackupFolder(archive).WithKey(key);
         await ExpectRestoreAsync(backup, before, ExpectErasedAsync);
         await ExpectRestoreAsync(backup, at: null, async restored => Assert.Equal(LaterMarker, await restored.Person(Ann).Read()));

@@ -95,6 +95,10 @@ sealed class ArchivedErasures
         return null;
     }
 
+    /// <summary>Returns whether an identity was erased from a kind or a topic.</summary>
+    public bool IsErased(string name, string identity) =>
+        _hashes.Contains(StableHash.Of(identity)) && _digests.Contains(ErasureRules.DigestOf(name, identity));
+
     /// <summary>Returns a record without its erased data. If nothing remains, it is a deletion.</summary>
     public ArchiveRecord Apply(ArchiveRecord record)
     {
@@ -132,9 +136,6 @@ sealed class ArchivedErasures
             return null;
         }
     }
-
-    bool IsErased(string name, string identity) =>
-        _hashes.Contains(StableHash.Of(identity)) && _digests.Contains(ErasureRules.DigestOf(name, identity));
 
     ByteString Apply(ByteString chunk)
     {
