@@ -122,7 +122,7 @@ sealed partial class ErasureCleanup(
         await UntilAsync($"partition {replica.Partition.Id} has not finished a snapshot", () =>
         {
             // A replica ignores the request while it takes or receives another snapshot.
-            if (replica is { HasUpkeep: true, MayPurge: true }) raft.AskForSnapshot(group);
+            if (replica is { HasUpkeep: true } and ({ MayPurge: true } or { Group.Status.IsDiverged: true })) raft.AskForSnapshot(group);
             return Task.FromResult(replica.PurgedVersion >= wanted || state.Replica(group) != replica);
         });
         return replica.PurgedVersion >= wanted;

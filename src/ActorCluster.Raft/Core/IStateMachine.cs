@@ -41,6 +41,9 @@ interface IStateMachine
     /// <summary>Gets whether a snapshot is required because the log and the last snapshot hold erased data.</summary>
     internal bool MustPurge => false;
 
+    /// <summary>Removes a batch of the dead data that such a snapshot must not hold, and returns whether none remains.</summary>
+    internal bool TryPreparePurge() => true;
+
     /// <summary>Called when the last capture is a durable snapshot, and the log has released the entries that it covers.</summary>
     internal void OnSnapshotDurable()
     {

@@ -76,6 +76,9 @@ sealed class SnapshotWork(
     public void TakeWanted()
     {
         if (!MayTake) return;
+
+        // Reads usually remove the dead data, but a diverged replica rejects them.
+        if (divergence.IsOwn && stateMachine.MustPurge && !stateMachine.TryPreparePurge()) return;
         host.BeginSnapshot();
         if (!stateMachine.NeedsSnapshot)
         {

@@ -7,6 +7,8 @@ namespace ActorCluster.Keyspace;
 // What a replica knows about its row files. None of it is replicated.
 sealed partial class PartitionStateMachine
 {
+    const int PurgeBatchRows = 1024;
+
     /// <summary>The fewest bytes for which a flush is requested. At least one of the three stores then has enough to get files.</summary>
     const long LeastFlushBytes = 256 * 1024;
 
@@ -61,6 +63,12 @@ sealed partial class PartitionStateMachine
         var usual = _runningUpkeep & ~RowUpkeep.Purge;
         Store.Rows?.Plan(usual);
         foreach (var part in _parts) part.Rows?.Plan(part is IArchivedPart { ErasureMark: not null } ? _runningUpkeep : usual);
+    }
+
+    bool IStateMachine.TryPreparePurge()
+    {
+        if (!MayPurge && Carried is null && !Place.HasEnded) Tidy(PurgeBatchRows);
+        return MayPurge;
     }
 
     void IStateMachine.OnSnapshotDurable() => Volatile.Write(ref _purgedVersion, Math.Max(_purgedVersion, _purgingVersion));
