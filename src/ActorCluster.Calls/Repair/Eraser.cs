@@ -57,7 +57,8 @@ sealed class Eraser(
             new SealedRange { FirstHash = seal.Scope.FirstHash, LastHash = seal.Scope.LastHash, Version = seal.Reply.Findings.Version }));
         var status = await CheckAsync(ct).ConfigureAwait(false);
         _receipt.CleanNodes.Add(status.CleanNodes);
-        _receipt.Remaining.Add(RemainingCopies.Of(_receipt, status, _step.Kinds.Any(kind => kind.StartsWith(WorkflowPrefix, StringComparison.Ordinal))));
+        var hasWorkflows = _step.Kinds.Any(kind => kind.StartsWith(WorkflowPrefix, StringComparison.Ordinal));
+        _receipt.Remaining.Add(RemainingCopies.Of(_receipt, status, hasWorkflows));
         return _receipt;
     }
 

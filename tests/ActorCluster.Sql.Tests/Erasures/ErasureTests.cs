@@ -455,7 +455,8 @@ public sealed class ErasureTests(TestServers servers)
         }
     }
 
-    static List<ulong> SegmentsOf(InProcessCluster cluster) => NodeLog.SegmentsOf(OsFileSystem.Instance, Path.Combine(cluster.DataDirectory(0), "log"));
+    static List<ulong> SegmentsOf(InProcessCluster cluster) =>
+        NodeLog.SegmentsOf(OsFileSystem.Instance, Path.Combine(cluster.DataDirectory(0), "log"));
 
     static async Task WriteEverywhereAsync(InProcessCluster cluster, ActorClusterClient client)
     {
