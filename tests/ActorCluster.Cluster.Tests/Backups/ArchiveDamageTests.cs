@@ -103,6 +103,19 @@ public sealed class ArchiveDamageTests
         Assert.Equal(beforeMs, node.Writer.RestorableMs);
     }
 
+    [Theory]
+    [InlineData(Capabilities.Erasures - 1, false)]
+    [InlineData(Capabilities.Erasures, true)]
+    public async Task A_point_has_the_versions_of_its_partitions_from_the_level_of_erasures_on(uint level, bool hasVersions)
+    {
+        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await node.Client.Kv.AddAsync("count");
+
+        await node.Writer.WritePointAsync(level, default);
+
+        Assert.Equal(hasVersions, node.Writer.Newest!.Chains[0].Version > 0);
+    }
+
     [Fact]
     public async Task A_writer_continues_from_its_own_point_after_the_response_was_lost()
     {
