@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 
 namespace ActorCluster.Web.Dashboard;
 
-/// <summary>The dashboard's static files, which are embedded in this assembly.</summary>
+/// <summary>The dashboard's static files, which this assembly embeds in compressed form.</summary>
 static class PageFiles
 {
     const string Folder = "dashboard/";
@@ -20,12 +20,13 @@ static class PageFiles
     static FrozenDictionary<string, PageFile> Read()
     {
         var assembly = typeof(PageFiles).Assembly;
-        return assembly.GetManifestResourceNames().Where(n => n.StartsWith(Folder, StringComparison.Ordinal)).Select(name =>
+        return assembly.GetManifestResourceNames().Where(n => n.StartsWith(Folder, StringComparison.Ordinal)).Select(resource =>
         {
-            using var stream = assembly.GetManifestResourceStream(name)!;
-            var content = new byte[stream.Length];
-            stream.ReadExactly(content);
-            return KeyValuePair.Create(name[Folder.Length..], new PageFile(TypeOf(name), content));
+            using var stream = assembly.GetManifestResourceStream(resource)!;
+            var packed = new byte[stream.Length];
+            stream.ReadExactly(packed);
+            var name = resource[Folder.Length..^".gz".Length];
+            return KeyValuePair.Create(name, new PageFile(TypeOf(name), packed));
         }).ToFrozenDictionary(StringComparer.Ordinal);
     }
 
@@ -40,22 +41,22 @@ static class PageFiles
 }
 
 /// <summary>A file that is served to browsers.</summary>
-sealed class PageFile(string type, byte[] content)
+sealed class PageFile(string type, byte[] packed)
 {
     public string Type => type;
 
-    public byte[] Content => content;
+    public byte[] Content { get; } = Unpack(packed);
 
     /// <summary>Gets the gzip-compressed content.</summary>
-    public byte[] Packed { get; } = Pack(content);
+    public byte[] Packed => packed;
 
     /// <summary>Gets the entity tag, which is derived from the content.</summary>
-    public string Tag { get; } = $"\"{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}\"";
+    public string Tag => field ??= $"\"{Convert.ToHexStringLower(SHA256.HashData(Content).AsSpan(0, 8))}\"";
 
-    static byte[] Pack(byte[] content)
+    static byte[] Unpack(byte[] packed)
     {
-        using var packed = new MemoryStream();
-        using (var gzip = new GZipStream(packed, CompressionLevel.SmallestSize)) gzip.Write(content);
-        return packed.ToArray();
+        using var content = new MemoryStream();
+        using (var gzip = new GZipStream(new MemoryStream(packed), CompressionMode.Decompress)) gzip.CopyTo(content);
+        return content.ToArray();
     }
 }

@@ -50,8 +50,8 @@ static class ApiDescription
             "/" => RedirectAsync(http, "index.html"),
             "/index.html" => WriteFileAsync(http, "index.html", "text/html"),
             "/index.js" => WriteFileAsync(http, "index.js", "text/javascript"),
-            "/swagger-ui-bundle.js" => WriteFileAsync(http, "swagger-ui-bundle.js.gz", "text/javascript"),
-            "/swagger-ui.css" => WriteFileAsync(http, "swagger-ui.css.gz", "text/css"),
+            "/swagger-ui-bundle.js" => WriteFileAsync(http, "swagger-ui-bundle.js", "text/javascript"),
+            "/swagger-ui.css" => WriteFileAsync(http, "swagger-ui.css", "text/css"),
             _ => JsonResponse.WriteAsync(http, StatusCodes.Status404NotFound, "NoSuchPath", $"The file does not exist; open {PagePath}.").AsTask(),
         };
     }
@@ -76,9 +76,6 @@ static class ApiDescription
         return reader.ReadToEnd().Replace(VersionPlaceholder, version, StringComparison.Ordinal);
     }
 
-    static Stream Open(string name)
-    {
-        var resource = typeof(ApiDescription).Assembly.GetManifestResourceStream("docs/" + name)!;
-        return name.EndsWith(".gz", StringComparison.Ordinal) ? new GZipStream(resource, CompressionMode.Decompress) : resource;
-    }
+    static GZipStream Open(string name) =>
+        new(typeof(ApiDescription).Assembly.GetManifestResourceStream($"docs/{name}.gz")!, CompressionMode.Decompress);
 }
