@@ -16,6 +16,9 @@ static class ErasureRules
     /// <summary>The maximum number of kinds, workflow types and topics in one erasure.</summary>
     public const int MaxNames = 64;
 
+    /// <summary>The position after which an erased subscriber of a restored topic receives events. No event reaches it.</summary>
+    public const ulong EndedSubscription = ulong.MaxValue;
+
     const int DigestBytes = 16;
 
     /// <summary>Erasures within this time share one rewrite of the files. The rest of <see cref="Deadline"/> is for that work.</summary>

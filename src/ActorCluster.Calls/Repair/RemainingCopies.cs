@@ -34,8 +34,8 @@ static class RemainingCopies
             yield return Copy("other-mirrors", "Mirrors that are not updated, and PostgreSQL's dead rows, write-ahead log and backups.");
             yield return Copy(
                 "restores",
-                "A restore of an earlier time brings back the events of plain topics, and subscriptions to topics that have had more than 1,000 "
-                + "subscribers. An actorctl or a mirror from before release 0.8.0 brings back everything.");
+                "A restore of an earlier time brings back the events of plain topics. "
+                + "An actorctl or a mirror from before release 0.8.0 brings back everything.");
         }
 
         if (hasWorkflows) yield return Copy("child-workflows", "Child workflows, which have IDs of their own. Erase them separately.");

@@ -12,6 +12,9 @@ static class CollectionShapes
     /// <summary>The first byte of the relative key of a collection's description. Its name follows.</summary>
     public const byte InfoKey = 1;
 
+    /// <summary>The first byte of the relative key of an item. Four numbers that identify its collection follow, and then its key.</summary>
+    public const byte ItemKey = 2;
+
     /// <summary>The name of a staged collection is this prefix, the ID of its import, a slash, and its final name.</summary>
     public const string StagedPrefix = "$import/";
 
@@ -35,6 +38,21 @@ static class CollectionShapes
 
     /// <summary>Returns the name of the collection that a row describes, or null for any other row.</summary>
     public static string? NameOf(ByteString relativeKey) => relativeKey.Span is [InfoKey, .. var name] ? OrderedText.Read(name) : null;
+
+    /// <returns>The length of an item's first byte and four numbers, or -1 if the key does not begin with them.</returns>
+    public static int ItemsPrefixLength(ReadOnlySpan<byte> relativeKey)
+    {
+        var numbers = 0;
+        for (var i = 1; i < relativeKey.Length && relativeKey[0] == ItemKey; i++)
+            if (relativeKey[i] < 0x80 && ++numbers == 4) return i + 1;
+        return -1;
+    }
+
+    /// <summary>Returns the key of an item as a string, or null for a row that cannot have such a key.</summary>
+    public static string? TextKeyOf(ByteString relativeKey) =>
+        ItemsPrefixLength(relativeKey.Span) is > 0 and var start && OrderedText.IsValid(relativeKey.Span[start..])
+            ? OrderedText.Read(relativeKey.Span[start..])
+            : null;
 
     /// <summary>Returns a collection without items.</summary>
     /// <exception cref="InvalidDataException">An import could not restore the name or the shape.</exception>

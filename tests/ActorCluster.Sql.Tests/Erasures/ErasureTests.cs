@@ -169,9 +169,7 @@ public sealed class ErasureTests(TestServers servers)
         await using var server = new HttpServer(api, HostPort.Parse(address), tls: null, MemoryBudget.OfProcess(), time, logs);
         await server.StartAsync(Soon);
         await using var client = await ConnectAsync(cluster);
-        foreach (var readers in Enumerable.Range(0, 1_000).Chunk(100))
-            await Task.WhenAll(readers.Select(number => client.SubscribeAsync("large", client.Person($"reader{number}"), Soon)));
-        await client.SubscribeAsync("large", client.Person(Ann), Soon);
+        await SubscribeToLargeTopicAsync(client);
         await client.Person(Ann).Write(Marker);
         await Assert.ThrowsAnyAsync<Exception>(() => client.Person(Ann).Reject(Marker));
         Assert.NotNull((await client.Repair.InspectAsync("person", Ann, Soon)).LastException);
@@ -195,6 +193,32 @@ public sealed class ErasureTests(TestServers servers)
         Assert.Equal(TimeSpan.FromDays(1), files.GetProperty("until").GetDateTimeOffset() - receipt.GetProperty("erasedAt").GetDateTimeOffset());
         Assert.Null((await client.Repair.InspectAsync("person", Ann, Soon)).LastException);
         Assert.Equal(1_000u, (await client.GetSubscribersAsync("large", Soon)).Count);
+    }
+
+    [Fact]
+    public async Task A_restore_does_not_bring_back_a_subscription_to_a_large_topic()
+    {
+        var archive = servers.NewFolder();
+        await using var cluster = await StartAsync(1, options => options.BackupTo = archive);
+        await using var client = await ConnectAsync(cluster);
+        await SubscribeToLargeTopicAsync(client);
+        await client.SubscribeAsync("large", client.Person(Bob), Soon);
+        await client.Person("other").Write(OtherMarker);
+        await Shop.BackedUpAsync(client, archive);
+        var before = TimeProvider.System.GetUtcNow();
+        foreach (var person in new[] { Ann, Bob }) await client.Repair.EraseAsync(new() { Identity = person, Kinds = { "person" } }, Soon);
+        await Shop.BackedUpAsync(client, archive);
+
+        await ExpectRestoreAsync(new BackupFolder(archive), before, async restored =>
+        {
+            Assert.DoesNotContain((await restored.GetSubscribersAsync("large", Soon)).Grains, grain => grain.Identity is Ann or Bob);
+            await restored.SubscribeAsync("large", restored.Person(Bob), Soon);
+            await restored.PublishAsync("large", new StringValue { Value = "hello" }, Soon);
+            await UntilAsync(() => restored.Repair.InspectAsync("person", Bob, Soon), bob => bob.Version > 0);
+            await UntilAsync(() => restored.Repair.InspectAsync("topic", "large", Soon), topic => topic.PendingSends.Count == 0);
+            Assert.Equal(0ul, (await restored.Repair.InspectAsync("person", Ann, Soon)).Version);
+            Assert.Equal(1_001u, (await restored.GetSubscribersAsync("large", Soon)).Count);
+        });
     }
 
     [Fact]
@@ -457,6 +481,14 @@ public sealed class ErasureTests(TestServers servers)
 
     static List<ulong> SegmentsOf(InProcessCluster cluster) =>
         NodeLog.SegmentsOf(OsFileSystem.Instance, Path.Combine(cluster.DataDirectory(0), "log"));
+
+    /// <summary>The subscribers outgrow the topic's state.</summary>
+    static async Task SubscribeToLargeTopicAsync(ActorClusterClient client)
+    {
+        foreach (var readers in Enumerable.Range(0, 1_000).Chunk(100))
+            await Task.WhenAll(readers.Select(number => client.SubscribeAsync("large", client.Person($"reader{number}"), Soon)));
+        await client.SubscribeAsync("large", client.Person(Ann), Soon);
+    }
 
     static async Task WriteEverywhereAsync(InProcessCluster cluster, ActorClusterClient client)
     {

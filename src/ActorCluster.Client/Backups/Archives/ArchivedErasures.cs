@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Calls;
+using ActorCluster.Calls.Transfer;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
@@ -19,6 +20,9 @@ sealed class ArchivedErasures
 
     /// <summary>The capability level from which a cluster knows erasures.</summary>
     public const uint Level = 11;
+
+    /// <summary>The row of an erased subscriber stays, because other records count it. The topic removes it with its next event.</summary>
+    static readonly ByteString EndedSubscription = ByteString.CopyFromUtf8(ErasureRules.EndedSubscription.ToString(CultureInfo.InvariantCulture));
 
     readonly HashSet<ulong> _hashes = [];
     readonly HashSet<ByteString> _digests = [];
@@ -145,6 +149,8 @@ sealed class ArchivedErasures
         Remove(states.DeadLetters, letter => ErasureRules.IsOf(letter, IsErased));
         Remove(states.Locks, locked => IsErased(locked.Turn.Kind, locked.Turn.Identity));
         foreach (var topic in states.Grains.Where(grain => grain.Kind == GrainTopics.Kind)) topic.State = WithoutSubscribers(topic.State);
+        foreach (var row in states.Collections.Where(owner => owner.Kind == GrainTopics.Kind).SelectMany(topic => topic.Rows))
+            if (IsErasedSubscriber(row.Key)) row.Value = EndedSubscription;
         foreach (var shard in states.Collections.Where(owner => owner.Kind == TopicShards.Kind))
             foreach (var row in shard.Rows) row.Value = WithoutEvents(TopicOf(shard.Identity), row.Value);
         foreach (var effects in states.Locks.Select(locked => locked.Turn.Effects).OfType<TurnEffects>())
@@ -176,6 +182,10 @@ sealed class ArchivedErasures
 
         bool HasEnded(TopicSubscriber subscriber) => IsErased(subscriber.Grain.Kind, subscriber.Grain.Identity);
     }
+
+    /// <summary>Of a topic's rows, only those of subscribers have the key of a grain.</summary>
+    bool IsErasedSubscriber(ByteString relativeKey) =>
+        CollectionShapes.TextKeyOf(relativeKey)?.Split('/', 2) is [var kind, var identity] && IsErased(kind, identity);
 
     /// <summary>A row does not name its collection. Of a shard's values, only events and parked keys have a key in these fields.</summary>
     ByteString WithoutEvents(string topic, ByteString value)

@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
@@ -148,6 +149,8 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
         if (Keyspace.RequestValidation.CheckKey(grain.Identity) is { } invalid) throw new ArgumentException(invalid.Message);
         if (UnsubscribesOnDelete?.Invoke(grain.Kind) == true && !grain.Equals(Turn.Required.Caller))
             Send(grain.Kind, grain.Identity, new TopicSubscribe());
+        if (State.StoredSubscribers > 0 && Stored.TryGetValue(KeyOf(grain), out var after) && after == ErasureRules.EndedSubscription)
+            Stored[KeyOf(grain)] = State.LastPosition;
         if (State.StoredSubscribers > 0 ? Stored.ContainsKey(KeyOf(grain)) : IndexOf(grain) >= 0) return Subscribers();
         var limit = CanChangeCollections ? SubscriberLimit : MaxSubscribers;
         if (Count >= limit) throw new InvalidOperationException($"topic '{Identity}' has reached its limit of {limit} subscribers");
@@ -197,8 +200,9 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
     TopicSubscribers Page(GrainRef? after)
     {
         var (page, bytes) = (Subscribers(), 0);
-        foreach (var (key, _) in Stored.From(after is null ? "" : KeyOf(after) + '\0'))
+        foreach (var (key, position) in Stored.From(after is null ? "" : KeyOf(after) + '\0'))
         {
+            if (position == ErasureRules.EndedSubscription) continue;
             if (page.Grains.Count == MaxSubscribers || bytes > GrainLimits.TopicBytesPerTurn)
             {
                 page.ContinueAfter = page.Grains[^1];
@@ -267,7 +271,11 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
             foreach (var (key, after) in State.StoredSubscribers > 0 ? Stored.From(State.ResumeAt) : [])
             {
                 State.ResumeAt = key;
-                if (++examined > ExaminedPerTurn) Postpone();
+                var hasEnded = after == ErasureRules.EndedSubscription;
+                if (hasEnded && Stored.Remove(key)) State.StoredSubscribers--;
+
+                // A removal ends the enumeration, so the next turn continues.
+                if (hasEnded || ++examined > ExaminedPerTurn) Postpone();
                 if (State.GoesOn || (next.Position > after && !TrySend(GrainOf(key), next))) return;
             }
 

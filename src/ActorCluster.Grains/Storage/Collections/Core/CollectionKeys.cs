@@ -15,7 +15,7 @@ static class CollectionKeys
     public const byte Rows = 9, Garbage = 10;
 
     /// <summary>The first bytes of relative keys.</summary>
-    const byte Infos = CollectionShapes.InfoKey, Items = 2, Headers = 3;
+    const byte Infos = CollectionShapes.InfoKey, Items = CollectionShapes.ItemKey, Headers = 3;
 
     /// <summary>A grain's prefix is the first byte, the length of the grain's key, and that key.</summary>
     const int FixedBytes = 3;
@@ -66,10 +66,10 @@ static class CollectionKeys
     public static bool IsValidInfo(ByteString relative) => OrderedText.IsValid(relative.Span[1..]);
 
     /// <summary>Returns whether a relative key is a result of <see cref="ItemsOf"/>.</summary>
-    public static bool IsItemsPrefix(ReadOnlySpan<byte> relative) => ItemsPrefixLength(relative) == relative.Length;
+    public static bool IsItemsPrefix(ReadOnlySpan<byte> relative) => CollectionShapes.ItemsPrefixLength(relative) == relative.Length;
 
     /// <summary>Returns whether a relative key begins with a result of <see cref="ItemsOf"/>.</summary>
-    public static bool IsItem(ReadOnlySpan<byte> relative) => ItemsPrefixLength(relative) > 0;
+    public static bool IsItem(ReadOnlySpan<byte> relative) => CollectionShapes.ItemsPrefixLength(relative) > 0;
 
     /// <summary>Returns the range of the stored keys that describe a grain's collections.</summary>
     public static (byte[] From, byte[] To) InfosOf(byte[] prefix) => ([.. prefix, Infos], [.. prefix, Infos + 1]);
@@ -102,14 +102,5 @@ static class CollectionKeys
         var end = prefix.TrimEnd(byte.MaxValue).ToArray();
         end[^1]++;
         return end;
-    }
-
-    /// <returns>The length of the first byte and the four numbers, or -1 if the key does not begin with them.</returns>
-    static int ItemsPrefixLength(ReadOnlySpan<byte> relative)
-    {
-        var numbers = 0;
-        for (var i = 1; i < relative.Length && relative[0] == Items; i++)
-            if (relative[i] < 0x80 && ++numbers == 4) return i + 1;
-        return -1;
     }
 }
