@@ -81,6 +81,20 @@ public sealed class RollbackTests : IDisposable
         Assert.Equal(ErrorCode.GrainFailed, failure.Error);
     }
 
+    [Fact]
+    public async Task A_call_never_sees_what_the_reverse_function_has_left_out()
+    {
+        await using var cluster = new Deployments(_archive.FullName, hasApplicationNodes: false);
+        await DeployCentsAsync(cluster, cents => new() { Euros = Math.Min(cents.Cents / 100, 10) });
+        Assert.Equal(ActorCtl.Done, (await cluster.MigrateAsync(Kind, "--to", "0")).Code);
+        var wallet = cluster.Grain(Kind, 0);
+
+        await wallet.Write(15);
+        Assert.Equal("10", await wallet.Read());
+        await wallet.Write(-1);
+        Assert.Equal("9", await wallet.Read());
+    }
+
     static Task DeployCentsAsync(Deployments cluster, Func<WalletInCents, WalletInEuros>? revert) => cluster.DeployAsync(kinds => kinds
         .Add<EditedGrain<WalletInCents>>(Kind, new GrainKindOptions().MigrateFrom(0, euros => new() { Cents = 100 * euros.Euros }, revert)));
 }

@@ -309,16 +309,19 @@ sealed class GrainTurns
         var reverted = storesState && !work.DeletesState && KeptVersion is { } kept ? _grain.Options.Revert(state, kept, _grain) : null;
         if (reverted is not null && RequestValidation.CheckValue("state", reverted.Length) is { } grown) return TurnResult.Of(grown);
 
-        // An index describes what is stored, which may be less than the turn has written.
-        var indexed = reverted is null
-            ? state
-            : _grain.Options.Read(new(reverted, Epoch.None, 1) { StateVersion = KeptVersion!.Value }, _grain).State;
+        // Later turns and the indexes get what is stored, which may be less than the turn has written.
+        if (reverted is not null)
+        {
+            var stored = _grain.Options.Read(new(reverted, Epoch.None, 1) { StateVersion = KeptVersion!.Value }, _grain).State;
+            if (!stored.Equals(state)) state = stored;
+        }
+
         return reply with
         {
             NewState = storesState ? state : null,
             RevertedState = reverted,
             Collections = collections,
-            IndexValues = (storesState || createsGrain) && !work.DeletesState ? _indexes?.ValuesOf(_grain.Model.Show(indexed)) : null,
+            IndexValues = (storesState || createsGrain) && !work.DeletesState ? _indexes?.ValuesOf(_grain.Model.Show(state)) : null,
             Effects = effects,
             Notifications = work.Notifications,
             WroteNothing = reply.WroteNothing && !storesState && effects is null,
