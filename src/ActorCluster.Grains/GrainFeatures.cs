@@ -117,7 +117,7 @@ sealed class GrainFeatures
         new TransferService(node, kinds, hosts, Hosting.Directory, locks, activations).Serve(handlers);
         var conversions = new StateConversions(node, kinds, hosts);
         var inspector = new GrainInspector(node, kinds, hosts, Hosting.Directory, locks, conversions);
-        var erasures = new ErasureService(node, hosts, activations, environment.Keyspace.BackupRetention);
+        var erasures = new ErasureService(node, hosts, conversions, activations, environment.Keyspace.BackupRetention);
         new RepairService(node, hosts, locks, conversions, inspector, activations, erasures, environment.Audit).Serve(handlers);
         States = new GrainStateReader(node, kinds, hosts, locks, conversions);
         States.Serve();

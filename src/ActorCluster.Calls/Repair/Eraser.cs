@@ -38,6 +38,7 @@ sealed class Eraser(
     {
         if (ErasureRules.Check(request.Identity, _step) is { } invalid) throw exceptionOf(invalid);
         var shards = await FindShardsAsync(ct).ConfigureAwait(false);
+        await CheckSpellingAsync(ct).ConfigureAwait(false);
         if (request.DryRun)
         {
             await EraseEventsAsync(shards, ct).ConfigureAwait(false);
@@ -101,6 +102,16 @@ sealed class Eraser(
 
             if (waits || (hadData && elapsed > SentPatience)) await Task.Delay(PartitionSweep.Pause, caller.Time, ct).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>The keys of a topic have no type, so only its events show that they were published with a <see cref="Guid"/>.</summary>
+    async Task CheckSpellingAsync(CancellationToken ct)
+    {
+        if (_step.Topics.Count == 0 || GrainKeys.IntendedGuid(request.Identity) is not { } intended) return;
+        var other = new Eraser(caller, partitions, exceptionOf, new() { Identity = intended, Topics = { _step.Topics }, DryRun = true }, origin);
+        if (!await other.EraseEventsAsync(await other.FindShardsAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false)) return;
+        throw exceptionOf(Failures.NotExecuted(
+            ErrorCode.InvalidArgument, $"the topics have events under another spelling of this Guid; erase '{Printable.Of(intended)}' first"));
     }
 
     async Task<EraseFindings> CheckAsync(CancellationToken ct)

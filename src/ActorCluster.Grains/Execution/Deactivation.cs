@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
@@ -31,7 +32,7 @@ sealed class Deactivation
         {
             // A call that ran within the last turn takes effect if that turn commits.
             var mayCommit = call.HasStarted && _lastCommit?.Stack?.Members.Contains(call) == true;
-            calls.Replies.Abort(call, mayCommit ? CallResponse.Of(failure).AfterPossibleWrites().Reply.Failure : failure);
+            calls.Replies.Abort(call, mayCommit ? CallResponse.Of(failure).AfterPossibleWrites().Reply.Failure : FailureOf(call, failure));
             if (call.HasStarted) _handlers.Add(call.HandlerEndedAsync());
         }
 
@@ -55,6 +56,12 @@ sealed class Deactivation
         Grain.IsActive = false;
         if (_calls.Activation.HasDeactivationWork) Services.PendingDeactivations.Add(CleanUpAsync());
     }
+
+    /// <summary>A retry would store the arguments in an erased grain. The erasure itself withdraws messages and reminders.</summary>
+    Failure FailureOf(Invocation call, Failure transient) =>
+        _calls.Activation.Reason == DeactivationReason.Erased && !call.Request.Origin.IsDelivery() && !call.Request.Handler.IsReadOnly
+            ? Failures.NotExecuted(ErrorCode.Refused, $"a grain of kind '{Grain.Kind}' was erased during the call")
+            : transient;
 
     /// <summary>Runs <c>OnDeactivateAsync</c> and disposes the grain's services, once its handlers have returned or had their grace period.</summary>
     async Task CleanUpAsync()

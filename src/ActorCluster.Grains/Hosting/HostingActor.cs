@@ -67,7 +67,7 @@ sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
                 _guests.RetireAll();
                 break;
             case ActivationControl.Deactivate deactivate:
-                context.Respond(_directory.Deactivate(deactivate.Kind, deactivate.Identity));
+                context.Respond(_directory.Deactivate(deactivate.Kind, deactivate.Identity, deactivate.Why));
                 break;
             case ActivationControl.FindInactive find:
                 context.Respond(_directory.FindInactive(find.Kind, find.Identities));

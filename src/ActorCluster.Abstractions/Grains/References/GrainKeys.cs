@@ -82,6 +82,18 @@ public static class GrainKeys
         };
     }
 
+    /// <summary>Returns the identity of a <see cref="Guid"/> key, if an identity is another spelling of one, and otherwise null.</summary>
+    internal static string? IntendedGuid(string identity) =>
+        Guid.TryParse(Split(identity, out var extension), out var guid) && ToIdentity(guid, extension) is var intended && intended != identity
+            ? intended
+            : null;
+
+    /// <summary>Returns whether an identity is another spelling of a key of any type.</summary>
+    internal static bool MayBeMisspelled(string identity) =>
+        IntendedGuid(identity) is not null
+        || (long.TryParse(identity, CultureInfo.InvariantCulture, out var number) && ToIdentity(number, null) != identity)
+        || (long.TryParse(Split(identity, out var extension), CultureInfo.InvariantCulture, out number) && ToIdentity(number, extension) != identity);
+
     static string Join(string key, string? extension) => string.IsNullOrEmpty(extension) ? key : $"{key}+{extension}";
 
     static ReadOnlySpan<char> Split(string identity, out string? extension)

@@ -15,7 +15,7 @@ using Google.Protobuf;
 namespace ActorCluster.Grains.Features.Repair;
 
 /// <summary>Executes the steps of erasures for the partitions that this node leads. This class is thread-safe.</summary>
-sealed class ErasureService(NodeContext node, KindHosts hosts, ActivationControl activations, TimeSpan backupRetention)
+sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions conversions, ActivationControl activations, TimeSpan backupRetention)
 {
     /// <summary>A member that does not respond within this time is reported as pending.</summary>
     static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(1);
@@ -47,7 +47,8 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, ActivationControl
         {
             EraseAction.Withdraw when survey.Command.CalculateSize() > 0 => (await CommitAsync(replica, request, survey.Command, deadline)).Failure,
             EraseAction.Delete => await DeleteAsync(replica, request, survey.Findings, deadline),
-            EraseAction.Survey or EraseAction.Begin when scope.Contains(identity) => CheckKinds(step, survey.Findings),
+            EraseAction.Survey or EraseAction.Begin when scope.Contains(identity) =>
+                CheckKinds(step, survey.Findings) ?? await CheckSpellingAsync(request, survey.Findings, deadline),
             _ => null,
         };
         if (failure is null && step.Action == EraseAction.Begin) audit($"begin {Describe(step)}");
@@ -121,16 +122,32 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, ActivationControl
             ? GrainInspector.UnknownKind(unknown)
             : null;
 
+    /// <summary>Only a node with the kind's code knows the type of its key. A grain that is stored under another spelling can be erased.</summary>
+    async ValueTask<Failure?> CheckSpellingAsync(RepairRequest request, EraseFindings found, CancellationToken deadline)
+    {
+        if (!GrainKeys.MayBeMisspelled(request.Identity)) return null;
+        var checks = await Task.WhenAll(request.Erase.Kinds.Except(found.Kinds).Select(kind =>
+            conversions.ConvertAsync(kind, StoredGrain.New, replacement: null, deadline, identity: request.Identity).AsTask()));
+        return checks.Select(check => check.Failure).FirstOrDefault(failure => failure is { Code: not ErrorCode.UnknownKind });
+    }
+
     /// <summary>The deletion fences an activation. Ending it also stops its timers, and erases a grain that lives only in memory.</summary>
     async ValueTask<Failure?> DeleteAsync(PartitionReplica replica, RepairRequest request, EraseFindings found, CancellationToken deadline)
     {
+        // A running call that the deletion fenced would be retried, so the calls end first.
+        if (await DeactivateAsync(request, deadline) is { } late) return late;
+
         // A transaction may be about to create a grain, and its lock then rejects the command.
         var command = new EraseCommand { Kinds = { request.Erase.Kinds } };
         var mayHaveData = found.Kinds.Count > 0 || replica.Part<GrainStatePart>().Locks.HasAny;
-        if (mayHaveData && (await CommitAsync(replica, request, command, deadline)).Failure is { } failure) return failure;
-        foreach (var kind in command.Kinds)
+        return mayHaveData ? (await CommitAsync(replica, request, command, deadline)).Failure ?? await DeactivateAsync(request, deadline) : null;
+    }
+
+    async ValueTask<Failure?> DeactivateAsync(RepairRequest request, CancellationToken deadline)
+    {
+        foreach (var kind in request.Erase.Kinds)
         {
-            if (await activations.DeactivateAsync(kind, request.Identity, deadline) is null)
+            if (await activations.DeactivateAsync(kind, request.Identity, deadline, DeactivationReason.Erased) is null)
                 return Failures.Unknown(ErrorCode.DeadlineExceeded, $"node {node.Name} did not deactivate a grain before the deadline");
         }
 

@@ -106,12 +106,12 @@ sealed class GrainDirectory : IActivationOutcomes
     }
 
     /// <returns>Whether the grain had an activation.</returns>
-    public bool Deactivate(string kind, string identity)
+    public bool Deactivate(string kind, string identity, DeactivationReason why)
     {
         _survivors.Dismiss(kind, identity);
         if (_table.Find(kind, identity) is not { } activation) return false;
         _survivors.Ended(activation, mayLiveOn: true);
-        _host.Stop(activation, DeactivationReason.Operator);
+        _host.Stop(activation, why);
         End(activation, GrainEventKind.Deactivated, "an operator deactivated or repaired it");
         return true;
     }

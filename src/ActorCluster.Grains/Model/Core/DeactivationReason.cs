@@ -29,4 +29,7 @@ public enum DeactivationReason
 
     /// <summary>The grain called <c>DeactivateOnIdle</c>.</summary>
     Requested,
+
+    /// <summary>An operator erased the grain, so its state must not be copied elsewhere.</summary>
+    Erased,
 }
