@@ -180,7 +180,7 @@ public sealed class WarningsTests
             "topic_keys_parked", "topic_nearly_full", "grain_crashes", "diskless_majority", "deliveries_held", "restore_abandoned",
             "application_crashes", "application_impaired", "kinds_contested", "impaired", "grain_misuse", "message_rejected",
             "disk_nearly_full", "no_spare_capacity", "replicas_unplaced", "partition_large", "splits_ending", "many_rows", "connections_nearly_full",
-            "replicas_lost", "insecure", "secret_readable", "upgrade_incomplete",
+            "replicas_lost", "insecure", "secret_readable", "upgrade_incomplete", "erasure_overdue",
         ];
         string[] expected = [.. inactive.Select(condition => $"{condition}\"}} 0"), "partition_full\"} 1"];
         Assert.Equal(expected.Order(StringComparer.Ordinal), measured.Order(StringComparer.Ordinal));
