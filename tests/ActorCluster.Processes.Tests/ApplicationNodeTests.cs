@@ -17,6 +17,21 @@ public sealed class ApplicationNodeTests(ITestOutputHelper output)
     [Fact]
     public Task The_bank_stays_exact_through_a_kill_and_a_scale_in_to_zero() => RunBankAsync(network: null, scenario => scenario.RunShortAsync());
 
+    [Fact]
+    public async Task An_application_node_serves_its_metrics_while_a_storage_node_does_not_respond()
+    {
+        await using var cluster = await SplitCluster.StartAsync(typeof(PurseGrain).Assembly.Location);
+        var application = cluster.Add();
+        await cluster.AttachedAsync([application]);
+
+        cluster.Storage[0].Pause();
+        var scrape = application.Http.MetricsAsync();
+        await Task.WhenAny(scrape);
+        cluster.Storage[0].Resume();
+
+        Assert.Contains("actorcluster_", await scrape, StringComparison.Ordinal);
+    }
+
     [LongFact(Variable)]
     public async Task The_shop_stays_exact_while_eight_nodes_scale_fail_and_roll()
     {

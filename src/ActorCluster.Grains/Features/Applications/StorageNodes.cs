@@ -90,10 +90,16 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
     /// <summary>Returns why a caller's token may not read all data, or null if a storage node has confirmed that it may.</summary>
     public async Task<Failure?> CheckReaderAsync(string token)
     {
-        if (Array.Find(Links(), link => link.IsAttached) is not { } attached)
-            return Failures.NotExecuted(ErrorCode.NotAMember, $"{node.Name} cannot check tokens until it is attached to a storage node");
+        var failure = Failures.NotExecuted(ErrorCode.NotAMember, $"{node.Name} cannot check tokens until it is attached to a storage node");
         var request = new ApplicationRequest { CheckReader = token };
-        return (await StorageLink.AskAsync(node.Links, attached.Address, request, ApplicationLimits.Silence).ConfigureAwait(false)).Failure;
+        foreach (var attached in Links().Where(link => link.IsAttached))
+        {
+            // A storage node that is failing or has just restarted gives no verdict, so the next one is asked.
+            failure = (await StorageLink.AskAsync(node.Links, attached.Address, request, ApplicationLimits.Silence).ConfigureAwait(false)).Failure;
+            if (failure is null || !Failures.IsTransient(failure.Code)) break;
+        }
+
+        return failure;
     }
 
     public void Dispose()
