@@ -1,7 +1,8 @@
 /*
  * One leader and one follower of a group, and the pings between their nodes (docs/internals/consensus.md, "Confirming reads").
- * Property: if the leader counts the follower for a read, the follower had not left the leader's term when that read arrived.
+ * Property: if the follower counts for a read, it had not left the leader's term when the caller made that read.
  *
+ * It counts by its response to the leader's ping, by its stamp on the request, or by its stamp on the response to the caller's ping.
  * The follower may leave the term at any time, which covers timeouts and leadership transfers. Any message may be delayed, duplicated or lost,
  * which covers one-way cuts. Each FAULT_ macro plants a bug that the search must find.
  */
@@ -28,6 +29,11 @@ byte known, floor, withdrawn;
 byte lastPing, inFlight;
 byte readSupport, readPing;
 bool hasArrived, hadLeftAtArrival;
+
+/* A run uses either the leader's ping or a stamp, because they do not affect each other. */
+bool usesStamp;
+byte named;        /* the stamp that the leader's ReadCondition names, however long ago it was derived */
+byte stamp;        /* the stamp that the caller relies on */
 
 /* The network keeps the latest two supports, and one ping and one response per number. */
 byte supports[2];
@@ -64,12 +70,28 @@ inline receive(n) {
   withdrawn = (responses[n].withdrawn > withdrawn -> responses[n].withdrawn : withdrawn);
   inFlight = 0;
   if
-  :: hasArrived && n >= readPing && readSupport >= floor && readSupport >= withdrawn -> assert(!hadLeftAtArrival)
+  :: !usesStamp && hasArrived && n >= readPing && readSupport >= floor && readSupport >= withdrawn -> assert(!hadLeftAtArrival)
+  :: else
+  fi
+}
+
+inline name() {
+  if
+#ifdef FAULT_NAMES_WITHDRAWN_SUPPORT
+  :: true ->
+#else
+  :: recorded >= floor && recorded >= withdrawn ->
+#endif
+     named = (known > recorded -> known : recorded)
   :: else
   fi
 }
 
 active proctype Cluster() {
+  if
+  :: usesStamp = false
+  :: usesStamp = true
+  fi;
 end:
   do
   /* The follower responds to a heartbeat. */
@@ -102,13 +124,23 @@ end:
   :: atomic { supports[0] != 0 -> recorded = supports[0] }
   :: atomic { supports[1] != 0 -> recorded = supports[1] }
   :: atomic {
-       !hasArrived && recorded != 0 -> hasArrived = true; hadLeftAtArrival = hasLeft; readSupport = recorded;
+       !usesStamp && !hasArrived && recorded != 0 -> hasArrived = true; hadLeftAtArrival = hasLeft; readSupport = recorded;
 #ifdef FAULT_EARLIER_PING
        readPing = lastPing
 #else
        readPing = lastPing + 1
 #endif
      }
+  :: atomic { usesStamp && named == 0 && recorded != 0 -> name() }
+  /* A caller makes a read, which the leader serves before or after the stamp is read. An earlier read could not break the property. */
+  :: atomic { usesStamp && !hasArrived && hasLeft -> hasArrived = true; hadLeftAtArrival = true }
+  /* The follower's node stamps the read's request, or its response to a ping that the caller has sent after the read. */
+#ifdef FAULT_STAMP_BEFORE_REQUEST
+  :: atomic { usesStamp && stamp == 0 -> stamp = CURRENT }
+#else
+  :: atomic { usesStamp && stamp == 0 && hasArrived -> stamp = CURRENT }
+#endif
+  :: atomic { hasArrived && stamp != 0 && stamp == named -> assert(!hadLeftAtArrival) }
   /* A new ping replaces the one in flight, which has timed out. */
   :: atomic { lastPing < MAX_PINGS -> lastPing++; inFlight = lastPing; pingKnown[lastPing] = known }
   :: atomic { lastPing >= 1 -> respond(1) }

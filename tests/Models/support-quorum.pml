@@ -1,9 +1,10 @@
 /*
  * A group that changes its three voters while a read is being confirmed (docs/internals/consensus.md, "Confirming reads").
- * Property: no later leader had been elected when a confirmed read arrived.
+ * Property: no later leader had been elected when the caller made a confirmed read.
  *
  * Node 0 leads the first term. The model relies on support-pair.pml: the leader can count a follower only if that follower was still in the term
- * when the read arrived. Any node may campaign at any time, and any message may be lost. Each FAULT_ macro plants a bug that the search must find.
+ * when the read was made. That also holds for a caller that counts stamps after the leader's own checks. Any node may campaign at any time, and any
+ * message may be lost. Each FAULT_ macro plants a bug that the search must find.
  */
 #define NODES 5
 #define OLD 0
@@ -24,7 +25,7 @@ byte left;           /* the nodes that have left the first term */
 byte committed;
 bool hasLaterLeader;
 
-bool hasArrived, hadLaterLeader;
+bool isMade, hasArrived, hadLaterLeader;
 byte readConfig, mayCount;
 
 active proctype Group() {
@@ -60,9 +61,15 @@ end:
        n = 0; m = 0
      }
 
-  /* A read arrives. It uses the voters of a configuration that the leader has had at some time, because that is published late. */
+#ifdef FAULT_STAMP_BEFORE_REQUEST
+  :: atomic { mayCount == 0 -> mayCount = 31 & ~left }
+  :: atomic { !isMade && mayCount != 0 -> isMade = true; hadLaterLeader = hasLaterLeader }
+#else
+  :: atomic { !isMade -> isMade = true; hadLaterLeader = hasLaterLeader; mayCount = 31 & ~left }
+#endif
+  /* The read arrives. It uses the voters of a configuration that the leader has had at some time, because that is published late. */
   :: atomic {
-       !hasArrived -> hasArrived = true; hadLaterLeader = hasLaterLeader; mayCount = 31 & ~left;
+       isMade && !hasArrived -> hasArrived = true;
        if
        :: readConfig = OLD
        :: committed == NEW && IS_VOTER(0, NEW) -> readConfig = NEW
