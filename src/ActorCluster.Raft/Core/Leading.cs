@@ -87,7 +87,7 @@ sealed class Leading(
         // Reads cause many heartbeats per tick, and most of them overtake an append that is not lost.
         var checksForLoss = response.ReadContext == 0 || from.CheckedAtTick != clock.Now;
         if (checksForLoss && from.CheckForLoss(log.LastIndex, clock.Now)) appendsDue.Want();
-        if (response.SentAt != 0) from.Echo(Math.Min(response.SentAt, lease.Now));
+        if (response.SentAt != 0) from.Echo(Math.Min(response.SentAt, lease.LeaderNow));
         support.Take(response, from);
         reads.Confirm(response.ReadContext, from);
         sleep.NoteAsleep(response.Asleep, from);

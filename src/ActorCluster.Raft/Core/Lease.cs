@@ -34,11 +34,24 @@ namespace ActorCluster.Raft.Core;
 /// Timing of the check. A queued read arrived before the check, and the host reads its clock after it receives the input for the core. A pause after
 /// the check is harmless, because the read is then linearized before the pause.
 /// </para>
+/// <para>
+/// Suspends. The monotonic clock stops while a machine is suspended, so a leader also counts the time by which the wall clock has jumped ahead of
+/// it. A follower does not, because a corrected wall clock must not end its promise early.
+/// </para>
 /// </remarks>
 sealed class Lease(RaftConfig config, RaftLog log, RoleState roleState, Membership membership)
 {
+    /// <summary>The two clocks are read one after the other, so a smaller difference between them is noise.</summary>
+    const long MinJumpMicros = 1_000;
+
     bool _clockRuns;
     long _now;
+
+    /// <summary>How far the wall clock was ahead of the monotonic one at the last reading, or null before the first.</summary>
+    long? _wallOffset;
+
+    /// <summary>The sum of the wall clock's forward jumps.</summary>
+    long _jumped;
 
     /// <summary>The local clock time until which this replica does not vote or campaign.</summary>
     long _boundUntil = long.MinValue;
@@ -58,6 +71,9 @@ sealed class Lease(RaftConfig config, RaftLog log, RoleState roleState, Membersh
         }
     }
 
+    /// <summary>Gets the clock by which a leader's lease expires.</summary>
+    public long LeaderNow => _now + _jumped;
+
     /// <summary>
     /// Gets a value that indicates whether this leader holds the lease, which means that no other replica can be leader now, given the clock drift
     /// bound.
@@ -67,7 +83,7 @@ sealed class Lease(RaftConfig config, RaftLog log, RoleState roleState, Membersh
         && roleState.IsLeader
         && !_isGivenUp
         && log.IsCommittedIn(roleState.Term)
-        && membership.Members.IsLeaseGiven(_now - LeaseMicros);
+        && membership.Members.IsLeaseGiven(LeaderNow - LeaseMicros);
 
     /// <summary>Gets a value that indicates whether this replica may still be bound by a promise not to vote or campaign.</summary>
     public bool IsBinding => config.LeaseReads && (!_clockRuns || _now < _boundUntil);
@@ -81,6 +97,14 @@ sealed class Lease(RaftConfig config, RaftLog log, RoleState roleState, Membersh
     /// <summary>Gets how long a leader can rely on a promise after sending the heartbeat. Two microseconds are subtracted for rounding.</summary>
     long LeaseMicros => (long)((PromiseMicros - 2) / (1 + config.MaxClockDrift));
 
+    /// <summary>Takes the wall clock in microseconds, which the host has read together with <see cref="Now"/>.</summary>
+    public void SetWallClock(long micros)
+    {
+        var offset = micros - _now;
+        if (offset - _wallOffset is >= MinJumpMicros and var jump) _jumped += jump;
+        _wallOffset = offset;
+    }
+
     /// <summary>Allows a lease again in a new term, in which no TimeoutNow has been sent.</summary>
     public void BeginTerm() => _isGivenUp = false;
 
@@ -91,7 +115,7 @@ sealed class Lease(RaftConfig config, RaftLog log, RoleState roleState, Membersh
     public void AskFor(Heartbeat heartbeat)
     {
         if (!config.LeaseReads || !_clockRuns || _isGivenUp) return;
-        heartbeat.SentAt = _now;
+        heartbeat.SentAt = LeaderNow;
         heartbeat.LeaseMicros = (uint)PromiseMicros;
     }
 

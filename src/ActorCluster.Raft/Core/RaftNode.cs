@@ -155,6 +155,9 @@ sealed class RaftNode
         set => _lease.Now = value;
     }
 
+    /// <inheritdoc cref="Lease.SetWallClock"/>
+    public void SetWallClock(long micros) => _lease.SetWallClock(micros);
+
     /// <summary>
     /// Gets a value that indicates whether this leader holds the lease. If so, no other replica can be leader, given the clock drift bound, and reads
     /// need no heartbeat round.

@@ -248,7 +248,9 @@ sealed class RaftGroupActor : IActor
     /// </summary>
     void ReadClock()
     {
-        if (_host.Options.LeaseReads) _core.Now = _host.ClockMicros;
+        if (!_host.Options.LeaseReads) return;
+        _core.Now = _host.ClockMicros;
+        _core.SetWallClock(_host.Time.GetUtcNow().UtcTicks / TimeSpan.TicksPerMicrosecond);
     }
 
     /// <summary>Processes all output accumulated since the last flush as one Ready, which gives one write and one message per follower.</summary>
