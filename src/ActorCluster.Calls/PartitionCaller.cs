@@ -28,6 +28,7 @@ sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions opti
 
     readonly ConcurrentDictionary<uint, PartitionSession> _sessions = new();
     readonly DirectRoutes _direct = new(time);
+    readonly ConditionalReplies _conditional = new(links, options.AttemptTimeout);
     int _inFlight;
 
     /// <summary>Gets the number of calls in flight.</summary>
@@ -208,6 +209,8 @@ sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions opti
                     if (ct.IsCancellationRequested) return (null, DeadlineFailure(null, mayHaveHappened: false));
                     var first = Send(request, partition, session?.Reference(ticket), request.EarlierAttempts, mayHaveHappened: false, ct);
                     var response = await first.Response.ConfigureAwait(false);
+                    if (response.Message?.Condition is not null)
+                        response = await _conditional.ConfirmAsync(response, first.To!, first.Call!, first.Read, ct).ConfigureAwait(false);
                     if (session is not null && request.IsGrainCall && response.Message?.GrainReply is { DirectAddress: [_, ..] host })
                         _direct.Learn(first.Call!, host, session.LastSequence(ticket));
                     if (first.To is not null && ResultOf(response) is (var result, null)) return (result, null);
@@ -285,7 +288,9 @@ sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions opti
             message.GrainRequest.IsDirect = true;
         }
 
-        return new(heard, to, links.AskAsync(to, message, request.AttemptTimeout ?? options.AttemptTimeout, ct)) { Call = message.GrainRequest };
+        var read = attempt == 0 && session is not null ? _conditional.Offer(message, partition, InFlight) : default;
+        var response = links.AskAsync(to, message, request.AttemptTimeout ?? options.AttemptTimeout, ct);
+        return new(heard, to, response) { Call = message.GrainRequest, Read = read };
     }
 
     /// <summary>Handles a failed first attempt, and sends further ones until there is a response or the deadline passes.</summary>
@@ -485,5 +490,8 @@ sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions opti
     {
         /// <summary>Gets the grain call that was sent, or null.</summary>
         public CallGrain? Call { get; init; }
+
+        /// <summary>Gets what the caller needs to confirm the reply. Only a first attempt has it.</summary>
+        public ReadTicket Read { get; init; }
     }
 }

@@ -17,7 +17,7 @@ sealed class Link
     readonly LinkCaller _caller;
     readonly LinkOptions _options;
     readonly TimeProvider _time;
-    readonly Action<LinkChange> _changed;
+    readonly NodeLinks _links;
     readonly RequestChannel _channel;
     readonly CancellationTokenSource _closing = new();
     readonly Task _running;
@@ -25,14 +25,14 @@ sealed class Link
     volatile TaskCompletionSource? _missed;
     long _usedAt;
 
-    public Link(string address, LinkCaller caller, LinkOptions options, TimeProvider time, Action<LinkChange> changed)
+    public Link(string address, LinkCaller caller, LinkOptions options, TimeProvider time, NodeLinks links)
     {
         _address = address;
         _caller = caller;
         _options = options;
         _time = time;
-        _changed = changed;
-        _channel = new RequestChannel(address, new SendQueue(options));
+        _links = links;
+        _channel = new RequestChannel(address, new SendQueue(options, readStamp: () => links.ReadStamp()), links.Reads);
         _usedAt = time.GetTimestamp();
         _running = Task.Run(RunAsync);
     }
@@ -65,6 +65,12 @@ sealed class Link
         }
 
         return _channel.AskAsync(message, continuesInline, attempt, ct);
+    }
+
+    /// <summary>Requests the peer's stamp, unless the link is down.</summary>
+    public void Ping(ulong number)
+    {
+        if (_channel.Down is null) _channel.Ping(number);
     }
 
     /// <summary>Triggers an immediate reconnect, because the peer has connected to this node.</summary>
@@ -131,7 +137,7 @@ sealed class Link
             if (_channel.Down is not null)
             {
                 _channel.GoUp();
-                _changed(new LinkChange(_address, IsUp: true, ""));
+                _links.Report(new LinkChange(_address, IsUp: true, ""));
             }
 
             var error = await _channel.RunAsync(connection.Requests, connection.Answers, _closing.Token).ConfigureAwait(false);
@@ -146,7 +152,7 @@ sealed class Link
     {
         var wasUp = _channel.Down is null;
         _channel.GoDown(why);
-        if (wasUp && tell) _changed(new LinkChange(_address, IsUp: false, why));
+        if (wasUp && tell) _links.Report(new LinkChange(_address, IsUp: false, why));
     }
 
     /// <summary>

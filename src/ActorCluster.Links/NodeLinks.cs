@@ -10,7 +10,7 @@ namespace ActorCluster.Links;
 /// The runtime's transport to other nodes. <see cref="Send"/> is for one-way messages that may be lost; <see cref="AskAsync"/> reports whether a
 /// request got a response, was never sent, or has an unknown outcome. Clients and application nodes use links too, but accept none. Thread-safe.
 /// </summary>
-sealed class NodeLinks : IAsyncDisposable
+sealed class NodeLinks : IPingedNodes, IAsyncDisposable
 {
     readonly LinkOptions _options;
     readonly TimeProvider _time;
@@ -29,6 +29,7 @@ sealed class NodeLinks : IAsyncDisposable
         _time = time;
         _caller = new LinkCaller(options, () => _greeting, time);
         Deadlines = new DeadlineTokens(time);
+        Reads = new ReadVerifier(this, Dialer.NetworkTime);
         Reversed = new ReversedLinks(options);
         Connections = new ConnectionLimit(options, Dialer.NetworkTime);
         _idle = time.CreateTimer(static links => ((NodeLinks)links!).CloseIdle(), this, options.Idle, options.Idle / 2);
@@ -48,6 +49,12 @@ sealed class NodeLinks : IAsyncDisposable
     /// <see cref="ReviewCallers"/>.
     /// </summary>
     public Func<LinkPeer, string?> Refusal { get; set; } = static _ => null;
+
+    /// <summary>Gets or sets the function that returns this node's current stamp, or null if it has none.</summary>
+    public Func<SupportStamp?> ReadStamp { get; set; } = static () => null;
+
+    /// <summary>Gets what confirms the replies to this process's own reads.</summary>
+    public ReadVerifier Reads { get; }
 
     /// <summary>Rechecks connected peers, because some may no longer be allowed. No further messages are accepted from a rejected peer.</summary>
     public void ReviewCallers() => Interlocked.Increment(ref _reviews);
@@ -232,6 +239,18 @@ sealed class NodeLinks : IAsyncDisposable
         _bulk.GetValueOrDefault(peer.Address)?.TryNow();
     }
 
+    internal void Report(LinkChange change) => Changed?.Invoke(change);
+
+    void IPingedNodes.Ping(string address, ulong number)
+    {
+        if (_bulk.TryGetValue(address, out var link)) link.Ping(number);
+    }
+
+    void IPingedNodes.PingAll(ulong number)
+    {
+        foreach (var (_, link) in _bulk) link.Ping(number);
+    }
+
     bool IsSelf(string address) => _self.IsNode && string.Equals(address, _self.Address, StringComparison.Ordinal);
 
     /// <summary>Returns or creates the link to an address. Returns null if the links are closed.</summary>
@@ -243,7 +262,7 @@ sealed class NodeLinks : IAsyncDisposable
             if (links.TryGetValue(address, out var link)) return link;
             if (_closing.IsCancellationRequested) return null;
             // No lock is held, so if two links are created concurrently, one is closed again.
-            var made = new Link(address, _caller, _options, _time, change => Changed?.Invoke(change));
+            var made = new Link(address, _caller, _options, _time, this);
             if (links.TryAdd(address, made)) return made;
             _ = made.CloseAsync();
         }

@@ -48,7 +48,7 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
         LinkPeer peer, int reviews, IAsyncStreamReader<LinkFrame> requestStream, IAsyncStreamWriter<LinkFrame> responseStream, CancellationToken ct)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var answers = new SendQueue(options, peer.IsNode ? null : options.Responses);
+        var answers = new SendQueue(options, peer.IsNode ? null : options.Responses, () => links.ReadStamp());
         var writing = answers.WriteAsync(responseStream, over.Token);
         try
         {
@@ -60,8 +60,15 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
                     if (links.Refusal(peer) is { } reason) throw new InvalidOperationException(reason);
                 }
 
-                var messages = requestStream.Current.Messages;
-                for (var i = 0; i < messages.Count; i++) Receive(peer, messages[i], answers);
+                var frame = requestStream.Current;
+                for (var i = 0; i < frame.Messages.Count; i++)
+                {
+                    // Only a member votes.
+                    if (peer.IsNode) frame.Messages[i].Stamp = frame.Stamp;
+                    Receive(peer, frame.Messages[i], answers);
+                }
+
+                answers.Ping(frame.Ping);
             }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or RpcException or InvalidOperationException)

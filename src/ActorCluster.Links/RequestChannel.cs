@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using Grpc.Core;
 
@@ -7,7 +8,8 @@ namespace ActorCluster.Links;
 /// <summary>The requesting end of a link: its queue, and the requests that wait for their responses. This class is thread-safe.</summary>
 /// <param name="address">The peer's address.</param>
 /// <param name="outgoing">The messages that have not been sent yet.</param>
-sealed class RequestChannel(string address, SendQueue outgoing)
+/// <param name="reads">Receives the responses to pings, or is null if the channel sends none.</param>
+sealed class RequestChannel(string address, SendQueue outgoing, ReadVerifier? reads = null)
 {
     readonly ConcurrentDictionary<uint, PendingRequest> _pending = new();
     volatile string? _down;
@@ -19,6 +21,8 @@ sealed class RequestChannel(string address, SendQueue outgoing)
     public bool IsEmpty => outgoing.IsEmpty && _pending.IsEmpty;
 
     public void Send(LinkMessage message) => outgoing.TryAdd(message);
+
+    public void Ping(ulong number) => outgoing.Ping(number);
 
     public ValueTask<LinkAnswer> AskAsync(LinkMessage message, bool continuesInline, CancellationToken attempt, CancellationToken ct)
     {
@@ -65,6 +69,8 @@ sealed class RequestChannel(string address, SendQueue outgoing)
     {
         while (await responses.MoveNext(ct).ConfigureAwait(false))
         {
+            // The stamp comes first, because the replies that wait for it are older than those of this frame.
+            if (responses.Current is { Ping: > 0 and var ping, Stamp: SupportStamp stamp }) reads?.Hear(address, ping, stamp);
             var messages = responses.Current.Messages;
             for (var i = 0; i < messages.Count; i++)
                 if (_pending.TryGetValue(messages[i].Question, out var request)) request.Answer(messages[i]);

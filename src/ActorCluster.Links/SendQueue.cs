@@ -11,7 +11,8 @@ namespace ActorCluster.Links;
 /// </summary>
 /// <param name="options">The limits of the stream.</param>
 /// <param name="shared">The memory that this stream shares with others, or null if only its own limits apply.</param>
-sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
+/// <param name="readStamp">Returns this node's current stamp, or is null if the stream has no stamps.</param>
+sealed class SendQueue(LinkOptions options, MemoryShare? shared = null, Func<SupportStamp?>? readStamp = null)
 {
     /// <summary>A message up to this size is not counted: the failure that would replace it is no smaller.</summary>
     const int SmallBytes = 256;
@@ -25,8 +26,8 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
     /// <summary>A single message does not wait for this many work items, which are likely the writers of other links.</summary>
     const int FewWorkItems = 2;
 
-    /// <summary>A queued message, with its size and the request that waits for its response.</summary>
-    internal readonly record struct Waiting(LinkMessage Message, int Bytes, PendingRequest? Question, long Counted);
+    /// <summary>A queued message, with its size and the request that waits for its response. The default value only wakes the writer.</summary>
+    internal readonly record struct Waiting(LinkMessage? Message, int Bytes, PendingRequest? Question, long Counted);
 
     // Bounded by count and bytes below.
     readonly Channel<Waiting> _waiting =
@@ -35,6 +36,9 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
     readonly MemoryReservation? _memory = shared is null ? null : new(shared, AllowanceBytes);
     long _bytes;
     int _count;
+
+    /// <summary>The number that the next frame carries as its ping, or 0.</summary>
+    ulong _ping;
 
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
 
@@ -57,6 +61,17 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
     /// <summary>Queues a message that must be sent even if the queue is full. The caller must keep it small.</summary>
     public void Add(LinkMessage message, PendingRequest? question = null) => Add(new Waiting(message, message.CalculateSize(), question, Counted: 0));
 
+    /// <summary>Puts a ping or its response into the next frame, which is sent even without messages. The highest number wins.</summary>
+    public void Ping(ulong number)
+    {
+        for (var queued = Volatile.Read(ref _ping); queued < number; queued = Volatile.Read(ref _ping))
+        {
+            if (Interlocked.CompareExchange(ref _ping, number, queued) != queued) continue;
+            if (queued == 0) _waiting.Writer.TryWrite(default);
+            return;
+        }
+    }
+
     /// <summary>Releases the shared memory when the stream has ended.</summary>
     public void Close() => _memory?.Dispose();
 
@@ -72,9 +87,10 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
             await behindOthers; // Until here, this may be a sender's thread.
             for (var turns = 0; turns < MaxYields && ThreadPool.PendingWorkItemCount > (_count > 1 ? 0 : FewWorkItems); turns++)
                 await behindOthers;
-            var (bytes, counted) = (0, 0L);
+            var (bytes, counted, hasCalls) = (0, 0L, false);
             while (bytes < options.FrameBytes && _waiting.Reader.TryRead(out var next))
             {
+                if (next.Message is null) continue;
                 if (next.Question?.TrySend() == false)
                 {
                     Release(1, next.Bytes, next.Counted);
@@ -83,9 +99,15 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
 
                 bytes += next.Bytes;
                 counted += next.Counted;
+                hasCalls |= next.Message.GrainRequest is not null;
                 frame.Messages.Add(next.Message);
             }
 
+            frame.Ping = Interlocked.Exchange(ref _ping, 0);
+            if (frame is { Ping: 0, Messages.Count: 0 }) continue;
+
+            // Invariant: the stamp is read after the calls and the ping have been taken. An older one could confirm a deposed leader's read.
+            frame.Stamp = hasCalls || frame.Ping != 0 ? readStamp?.Invoke() : null;
             try
             {
                 await stream.WriteAsync(frame, ct).ConfigureAwait(false);
@@ -104,9 +126,11 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
     {
         while (_waiting.Reader.TryRead(out var next))
         {
-            Release(1, next.Bytes, next.Counted);
+            if (next.Message is not null) Release(1, next.Bytes, next.Counted);
             if (next.Question is { } question) yield return question;
         }
+
+        Volatile.Write(ref _ping, 0);
     }
 
     void Add(Waiting waiting)

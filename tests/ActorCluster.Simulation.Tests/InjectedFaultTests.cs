@@ -122,22 +122,15 @@ public sealed class InjectedFaultTests(ITestOutputHelper output)
 
     /// <summary>A deposed leader must get a read before it learns of its successor. Only client-visible results are checked.</summary>
     [Fact]
-    public void A_missing_increment_of_the_support_epoch_is_found() => Find(
-        InjectedFault.SupportNotWithdrawn,
-        60,
-        seed => SwarmOptions.Draw(seed) with
-        {
-            Nodes = 3,
-            Voters = 3,
-            Groups = 1,
-            Keys = 1,
-            Clients = 8,
-            OperationsPerClient = 150,
-            LeaseReads = false,
-            Moves = [NemesisMove.StallLeader],
-            NemesisMicros = 1_500_000,
-            CheckInside = false,
-        });
+    public void A_missing_increment_of_the_support_epoch_is_found() => Find(InjectedFault.SupportNotWithdrawn, 60, WithStalledLeaders);
+
+    [Fact]
+    public void A_stamp_that_is_read_before_its_request_is_found() =>
+        Find(InjectedFault.StampBeforeRequest, 300, seed => WithStalledLeaders(seed) with { CallerProofs = true });
+
+    [Fact]
+    public void A_stamp_from_an_earlier_ping_is_found() =>
+        Find(InjectedFault.StampOfEarlierPing, 300, seed => WithStalledLeaders(seed) with { CallerProofs = true });
 
     /// <summary>
     /// The product's own replica comparison must find the fault, not the oracle, which sees all replicas, or a client that reads from that replica.
@@ -148,6 +141,20 @@ public sealed class InjectedFaultTests(ITestOutputHelper output)
         100,
         seed => SwarmOptions.Draw(seed) with { CheckEveryMicros = 1_000_000, CheckInside = false },
         by: "a consistency check found");
+
+    static SwarmOptions WithStalledLeaders(ulong seed) => SwarmOptions.Draw(seed) with
+    {
+        Nodes = 3,
+        Voters = 3,
+        Groups = 1,
+        Keys = 1,
+        Clients = 8,
+        OperationsPerClient = 150,
+        LeaseReads = false,
+        Moves = [NemesisMove.StallLeader],
+        NemesisMicros = 1_500_000,
+        CheckInside = false,
+    };
 
     void Find(InjectedFault fault, int withinSeeds, Func<ulong, SwarmOptions> draw, string by = "")
     {

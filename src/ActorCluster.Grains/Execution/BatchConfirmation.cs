@@ -10,6 +10,16 @@ sealed class BatchConfirmation(CommitPipeline pipeline, LocalGrainLog log, Batch
 
     public override string Key => log.Identity;
 
+    /// <summary>
+    /// Returns what the caller of a batch contributes. That shows only that the activation was current when the call was made, so it suffices only
+    /// if the reply is all that depends on the turn, and the turn has seen no other grain.
+    /// </summary>
+    public static CallerProof ProofOf(Batch batch) =>
+        batch is { Single: { Segments: null, IsPrepared: true, Result.Failure: null } call, Changes.Notifications: null }
+        && call.Turn is { Nested: null, Requests.MayHaveWritten: false }
+            ? call.Proof
+            : default;
+
     /// <summary>Does the same through any other log, which needs a task.</summary>
     public static async Task RunAsync(CommitPipeline pipeline, IGrainLog log, Batch batch, CancellationToken deadline)
     {
@@ -33,6 +43,7 @@ sealed class BatchConfirmation(CommitPipeline pipeline, LocalGrainLog log, Batch
 
     protected override void Complete(Failure? failure, Exception? error, bool mayRunInline)
     {
+        batch.Single?.Condition = Condition;
         if (error is not null) pipeline.Fail(batch, error);
         else pipeline.Report(batch, failure is null ? _report : new CommitReport { Failure = failure }, mayRunInline);
     }

@@ -60,6 +60,9 @@ sealed class CallDispatcher
     /// <summary>Gets or sets the replies that <see cref="Duplicates"/> keeps, or null.</summary>
     public RecentReplies? RecentReplies { get; set; }
 
+    /// <summary>Gets the last replies of the grain's pure getters, or null.</summary>
+    public KeptReplies? KeptReplies { get; private set; }
+
     /// <summary>Gets what lets an in-memory grain outlast its leader, or null for any other grain.</summary>
     public Survivor? Survivor { get; init; }
 
@@ -377,6 +380,7 @@ sealed class CallDispatcher
         if (batch.Report.Read?.Stored is not null) call.Result = null;
         var replacement = outcome.Replacement?.Reply.Failure is { } failure ? CallResponse.Of(failure.Clone()) : outcome.Replacement;
         call.HasCommitted = replacement is null && call.Result is { Failure: null };
+        if (KeptReplies.MayKeep(call, batch, this)) (KeptReplies ??= new(this)).Keep(call, batch.Seen);
         if (call.Segments is { } segments) Interleaving.Conclude(call, segments, replacement);
         else Replies.Send(call, replacement);
     }

@@ -2,6 +2,7 @@ using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Links.Access;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;
 
@@ -20,6 +21,9 @@ abstract class CheckedCall(GrainCall call) : IIgnoreDeadLetterLogging
 
     /// <summary>Gets or sets the read of that version for a durable grain on another node, whose proxy waits for it, or null.</summary>
     public Task<(ulong Version, Protocol.Failure? Failure)>? Confirmation { get; set; }
+
+    /// <summary>Gets what the caller contributes to the confirmation of a turn without changes.</summary>
+    public virtual CallerProof Proof => default;
 
     /// <summary>Receives the reply, or null if the reply goes to the message's sender.</summary>
     public abstract IReplyReceiver? Reply { get; }

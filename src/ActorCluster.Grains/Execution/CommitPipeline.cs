@@ -18,8 +18,8 @@ readonly record struct BatchOutcome(CallResponse? Replacement = null, string? En
 
 /// <summary>
 /// Commits or confirms all batches of an activation. A batch that changed something is committed before its replies are sent. Any other is confirmed
-/// by a linearizable read or a commit that began after its calls arrived.
-/// A superseded activation therefore cannot reply (guarantee G3).
+/// by a linearizable read or a commit that began after its calls were made.
+/// An activation that was superseded by then therefore cannot reply (guarantee G3).
 /// </summary>
 sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
 {

@@ -40,6 +40,9 @@ sealed class ExecutionServices(NodeContext node)
 
     public LiveStateBudget LiveStates { get; } = new(LiveStateBudget.DefaultBytes, node.Time);
 
+    /// <summary>Gets the budget of all <see cref="KeptReplies"/>. It is separate, because a state costs more to get again than a reply.</summary>
+    public LiveStateBudget ReplyBudget { get; } = new(LiveStateBudget.DefaultBytes, node.Time);
+
     public BatchExclusions BatchExclusions { get; } = new();
 
     public StartGate Starts { get; } = new(node);

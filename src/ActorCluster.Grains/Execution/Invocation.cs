@@ -5,6 +5,7 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Membership;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
@@ -121,6 +122,12 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     /// <summary>Gets whether a majority must confirm the activation before a turn without changes replies.</summary>
     public bool NeedsConfirmation { get; init; }
+
+    /// <summary>Gets or sets what the caller contributes to that confirmation. It is dropped when the handler suspends.</summary>
+    public CallerProof Proof { get; set; }
+
+    /// <summary>Gets or sets what the caller must verify, because that confirmation has left it to the caller, or null.</summary>
+    public ReadCondition? Condition { get; set; }
 
     /// <summary>Gets whether a change fails it, because nothing of it is committed.</summary>
     public bool DiscardsChanges { get; init; }
@@ -283,6 +290,9 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         Unmark();
         Trace?.End(response.Reply.Failure ?? response.Reply.Transaction?.CallFailure);
         caller.Answer(response);
+        // Only the first attempt has offered to verify a condition. The call has had no effect, so the next attempt may run it again.
+        if (response.Condition is not null && _retries is not null)
+            response = CallResponse.Of(Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"only the first attempt of {Method} could be confirmed"));
         for (var i = 0; i < _retries?.Count; i++) _retries[i].Answer(response);
         // Calls that the handler did not await still end at its deadline.
         if (_turn?.Requests.HasRequestsInFlight != true) Deadline?.Stop();

@@ -289,7 +289,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             if (!caller.IsAwaited) Services.FaultLog.FailedUnobserved(Grain.Kind, Grain.Identity, message.Descriptor.FullName, rejection);
             caller.Answer(CallResponse.Of(rejection));
         }
-        else if (request is not null)
+        else if (request is not null && (local is null || _calls.KeptReplies?.TryAnswer(request, local.Proof, caller) != true))
         {
             _calls.Admit(NewCall(request, caller, local));
         }
@@ -351,6 +351,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             Transaction = isWorkerInTransaction ? Services.Transactions.NewWorkerPart() : null,
             Timeout = request.Handler.Traits.Timeout ?? (isBackground ? BackgroundTimeoutOf(request.Handler) : null),
             NeedsConfirmation = checksVersion && local?.IsConfirmed(_calls.Turns.Version, request.Handler, Grain.Form) != true,
+            Proof = local?.Proof ?? default,
             Cancellation = (local as ForwardedCall)?.Cancellation ?? default,
             Timer = timer,
             Retried = IsRetriedByRuntime(request) ? new(WorkOf(request)) : null,

@@ -31,7 +31,7 @@ readonly struct Replies(CallDispatcher calls)
         if (call.Segments is { } segments) calls.Interleaving.End(call, segments);
         if (call is { IsPrepared: true, Turn.EndsActivation: true }) calls.Retire(Retire.OnRequest);
         else if (calls.Retirement is not null) calls.ContinueLater();
-        call.Reply(response);
+        call.Reply(replacement is null ? response with { Condition = call.Condition } : response);
     }
 
     public void Reject(Invocation call, Failure failure) => Send(call, CallResponse.Of(failure));

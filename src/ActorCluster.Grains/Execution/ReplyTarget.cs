@@ -14,6 +14,9 @@ namespace ActorCluster.Grains.Execution;
 /// <param name="Plain">The response to a plain message, if there is a result.</param>
 readonly record struct CallResponse(GrainReply Reply, IMessage? Plain)
 {
+    /// <summary>Gets what the caller must verify before it uses the reply, or null.</summary>
+    public ReadCondition? Condition { get; init; }
+
     public static CallResponse Of(Failure failure) => new(new GrainReply { Failure = failure }, null);
 
     public static CallResponse Of(TurnResult turn) =>

@@ -184,6 +184,8 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
 
     async Task AwaitHandlerAsync(Batch batch, Invocation call, ValueTask<HandlerOutcome> handler)
     {
+        // What the handler has awaited can be newer than the caller's proof, and must not be mixed with the state of a superseded activation.
+        call.Proof = default;
         try
         {
             call.Return(await handler);

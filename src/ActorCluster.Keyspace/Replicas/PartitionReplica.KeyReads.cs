@@ -21,29 +21,36 @@ sealed partial class PartitionReplica
     /// <summary>Starts a read, which may end before this method returns.</summary>
     internal void Read(KeyRead read, CancellationToken ct)
     {
-        Asked(read.Key);
-        Interlocked.Increment(ref _requests);
+        if (TryReadNow(read)) return;
+
         // The read counts as in flight until it ends, even if it is rejected here.
-        if (Interlocked.Increment(ref _inFlight) > options.MaxInFlightPerPartition)
+        if (BeginRead(read) > options.MaxInFlightPerPartition) read.Fail(TooMany());
+        else if (group is ReplicaGroup hosted) hosted.Read(read, ct);
+        else _ = ReadThroughInterfaceAsync(read, ct);
+    }
+
+    /// <summary>Runs and ends a read on this thread. It returns false and does nothing if the read would have to wait.</summary>
+    internal bool TryReadNow(KeyRead read)
+    {
+        if (Volatile.Read(ref _inFlight) >= options.MaxInFlightPerPartition) return false;
+        using (var held = group.TryBeginRead(read))
         {
-            read.Fail(TooMany());
-            return;
+            if (held is null) return false;
+            BeginRead(read);
+            read.Run(machine, machine.AppliedIndex);
         }
 
+        read.Resume(mayRunInline: true);
+        return true;
+    }
+
+    /// <summary>Counts a read, and returns the number of requests in flight.</summary>
+    int BeginRead(KeyRead read)
+    {
+        Asked(read.Key);
+        Interlocked.Increment(ref _requests);
         read.Began = RequestMetrics.Begin(time);
-        if (group.TryBeginLeaseRead() is { } lease)
-        {
-            using (lease) read.Run(machine, machine.AppliedIndex);
-            read.Resume(mayRunInline: true);
-        }
-        else if (group is ReplicaGroup hosted)
-        {
-            hosted.Read(read, ct);
-        }
-        else
-        {
-            _ = ReadThroughInterfaceAsync(read, ct);
-        }
+        return Interlocked.Increment(ref _inFlight);
     }
 
     /// <summary>Adapts a read to any other implementation of the group, such as that of a simulation.</summary>

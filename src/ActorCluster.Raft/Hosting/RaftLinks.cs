@@ -41,6 +41,7 @@ sealed class RaftLinks : IDisposable
         links.Handlers.Take(Content.Raft, (_, message) => Deliver(message.Raft));
         links.Handlers.Take(Content.RaftBatch, (_, message) => Deliver(message.RaftBatch));
         links.Changed += Lose;
+        links.ReadStamp = host.Support.ReadStamp;
     }
 
     /// <summary>Sends a message of a group. The link takes ownership of the message.</summary>

@@ -41,10 +41,10 @@ interface IReplicaGroup
     Task<ReadResult<T>> ReadAsync<T>(Func<IStateMachine, T> read, CancellationToken ct);
 
     /// <summary>
-    /// Lends the state machine to the calling thread for a linearizable read, if this replica holds the leader's lease and is idle. Dispose the
-    /// result on the same thread, without blocking in between. If it is null, use <see cref="ReadAsync"/>.
+    /// Lends the state machine to the calling thread for a linearizable read, if this replica is idle and the read needs no round trip.
+    /// Dispose the result on the same thread, without blocking in between. If it is null, use <see cref="ReadAsync"/>.
     /// </summary>
-    IDisposable? TryBeginLeaseRead() => null;
+    IDisposable? TryBeginRead(PendingRead read) => null;
 
     /// <summary>
     /// Starts or continues a change to the given voters and learners, if this replica is the leader (see <see cref="RaftNode.ChangeMembers"/>).

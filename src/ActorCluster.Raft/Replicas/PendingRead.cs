@@ -12,6 +12,12 @@ abstract class PendingRead : Pending
     /// <summary>Gets or sets the support that has confirmed the read, or null if it needs a ReadIndex round.</summary>
     public LeaderSupport? Confirmation { get; set; }
 
+    /// <summary>Gets what the caller contributes to the confirmation.</summary>
+    public CallerProof Proof { get; init; }
+
+    /// <summary>Gets or sets what the caller must verify before it uses the result, or null.</summary>
+    public ReadCondition? Condition { get; set; }
+
     /// <summary>Gets whether the read is short enough to run among those of other groups, instead of in its group's actor.</summary>
     public virtual bool IsShort => false;
 

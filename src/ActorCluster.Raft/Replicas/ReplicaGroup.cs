@@ -22,6 +22,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
 
     volatile GroupStatus _status = initial;
     volatile LeaderSupport? _support;
+    volatile NamedSupport? _named;
     volatile string? _closed;
     volatile bool _asleep;
     volatile bool _needsTicks;
@@ -117,7 +118,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
 
         read.Observe(ct);
         if (_support is not { } support) Submit(read);
-        else if (support.Needed == 0) Continue(read, support);
+        else if (NeedsNoPing(read, support)) Continue(read, support);
         else confirmations.Confirm(this, read, support);
     }
 
@@ -135,7 +136,11 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
         Submit(read);
     }
 
-    public IDisposable? TryBeginLeaseRead() => options.LeaseReads ? Lock?.TryBeginLeaseRead() : null;
+    public IDisposable? TryBeginRead(PendingRead read)
+    {
+        if (options.LeaseReads) return Lock?.TryBeginRead(confirmation: null);
+        return _support is { } support && NeedsNoPing(read, support) ? Lock?.TryBeginRead(support) : null;
+    }
 
     public Task<MembershipChange> ChangeMembersAsync(IReadOnlyCollection<NodeUid> voters, IReadOnlyCollection<NodeUid> learners, ulong plan)
     {
@@ -274,6 +279,19 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
         Interlocked.MemoryBarrier();
         while (_submitted.TryDequeue(out var pending)) Turn(pending);
         EndChanges();
+    }
+
+    /// <summary>Returns whether a read needs no ping from this node, and sets its condition.</summary>
+    bool NeedsNoPing(PendingRead read, LeaderSupport support)
+    {
+        read.Condition = null;
+        if (support.Needed == 0) return true;
+        if (read.Proof == default) return false;
+
+        var named = _named = confirmations.Name(support, _named);
+        var needsNoPing = named.NeedsNoPing(read.Proof, out var condition);
+        read.Condition = condition;
+        return needsNoPing;
     }
 
     void EndChanges()

@@ -24,26 +24,17 @@ sealed class ReplicaLock(RaftNode core, IStateMachine stateMachine, Func<bool> i
     /// <summary>Runs a read that a support has confirmed, and returns false if the actor must do that.</summary>
     public bool TryRun(PendingRead read, LeaderSupport confirmation)
     {
-        if (!TryEnter()) return false;
-
-        try
-        {
-            if (!core.LeadsWith(confirmation)) return false;
-
-            read.Run(stateMachine, core.CommitIndex);
-            return true;
-        }
-        finally
-        {
-            Owner.Exit();
-        }
+        using var held = TryBeginRead(confirmation);
+        if (held is not null) read.Run(stateMachine, core.CommitIndex);
+        return held is not null;
     }
 
-    /// <summary>Returns what releases the lock, or null if the replica is busy or has no lease.</summary>
-    public IDisposable? TryBeginLeaseRead()
+    /// <summary>Returns what releases the lock, or null if the replica is busy or can no longer serve the read.</summary>
+    /// <param name="confirmation">The support that has confirmed the read, or null if it needs the lease.</param>
+    public IDisposable? TryBeginRead(LeaderSupport? confirmation)
     {
         if (!TryEnter()) return null;
-        if (core.HasLease) return this;
+        if (confirmation is null ? core.HasLease : core.LeadsWith(confirmation)) return this;
 
         Owner.Exit();
         return null;

@@ -14,6 +14,7 @@ sealed class SupportService(RaftHost host, ulong lastPing) : ISupportEpochs
     readonly Lock _epochsGate = new();
     readonly SupportEpochs _epochs = new(host.Incarnation);
     readonly RoundStarter _starter = new();
+    volatile SupportStamp? _stamp;
 
     /// <summary>Protects all fields below.</summary>
     readonly Lock _gate = new();
@@ -34,7 +35,27 @@ sealed class SupportService(RaftHost host, ulong lastPing) : ISupportEpochs
 
     public void Withdraw(NodeUid leader, GroupId group)
     {
-        lock (_epochsGate) _epochs.Withdraw(leader, group);
+        lock (_epochsGate)
+        {
+            _epochs.Withdraw(leader, group);
+            _stamp = null;
+        }
+    }
+
+    /// <summary>Returns this node's current stamp, or null if the node must be silent.</summary>
+    public SupportStamp? ReadStamp()
+    {
+        if (host.HasFailed) return null;
+        if (_stamp is { } stamp) return stamp;
+        lock (_epochsGate) return _stamp = _epochs.Current.ToStamp(host.Self);
+    }
+
+    /// <inheritdoc cref="ReadConfirmations{TRead}.Name"/>
+    public NamedSupport Name(LeaderSupport support, NamedSupport? earlier)
+    {
+        // An outdated version only names older stamps, so it is read without the lock.
+        if (earlier?.IsCurrent(support, _reads.Version) == true) return earlier;
+        lock (_gate) return _reads.Name(support, earlier);
     }
 
     public SupportResponse Respond(NodeUid leader, SupportPing ping)
@@ -48,7 +69,7 @@ sealed class SupportService(RaftHost host, ulong lastPing) : ISupportEpochs
         read.Group = group;
         lock (_gate)
         {
-            _reads.Add(read, support);
+            _reads.Add(read, support, read.Proof.Stamp);
             // No tick would end the wait.
             if (_isClosed) _reads.Clear();
             ScheduleOutput();

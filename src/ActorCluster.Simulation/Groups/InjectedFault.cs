@@ -70,4 +70,10 @@ enum InjectedFault
 
     /// <summary>A replica leaves a term without incrementing its node's support epoch, so the node keeps confirming the old leader's reads.</summary>
     SupportNotWithdrawn,
+
+    /// <summary>A node reads its stamp before a request is queued, so the request carries the stamp of the node's previous frame.</summary>
+    StampBeforeRequest,
+
+    /// <summary>A caller confirms a read with the stamps that it had received before it made that read.</summary>
+    StampOfEarlierPing,
 }

@@ -15,6 +15,7 @@ sealed class SimClient
     readonly int _id;
     readonly Xoshiro256 _random;
     readonly bool _usesSessions;
+    readonly SimCallerProofs? _proofs;
     readonly Dictionary<GroupId, (ulong Id, ulong Sequence)> _sessions = [];
 
     /// <summary>The last known value of each key, which the client uses as the expected value.</summary>
@@ -32,6 +33,7 @@ sealed class SimClient
         _id = id;
         _random = simulation.World.RandomFor($"client{id}");
         _usesSessions = !_random.Chance(simulation.Options.ClientsWithoutSession);
+        _proofs = simulation.Options.CallerProofs ? new SimCallerProofs(simulation, id, Receive) : null;
         _left = operations;
         _node = _random.Next(simulation.Options.Nodes);
     }
@@ -56,6 +58,12 @@ sealed class SimClient
     public void Receive(ClientReply reply)
     {
         if (_request is null || reply.Request.Operation != _operation) return;
+        if (reply.Condition is not null)
+        {
+            _proofs!.Verify(reply);
+            return;
+        }
+
         if (reply.Outcome == OperationOutcome.Ok)
         {
             if (_request.Kind == OperationKind.CompareAndSet && reply.Result == SimMachine.Refused && _attempt > 1) EndedUnknown();
@@ -147,7 +155,8 @@ sealed class SimClient
         var attempt = ++_attempt;
         var request = _request = _request! with { Attempt = attempt };
         if (attempt > 1) _simulation.Coverage.Count("request repeated");
-        _simulation.Send(_id, _node, request);
+        if (_proofs is not null && request is { Kind: OperationKind.Get, Attempt: 1 }) _proofs.Send(_node, request);
+        else _simulation.Send(_id, _node, request);
         _simulation.World.After(_random.Next(300_000, 3_000_000), () =>
         {
             if (_request is null || _attempt != attempt || _request.Operation != request.Operation) return;

@@ -147,7 +147,14 @@ sealed record ClientRequest(
     string? Argument,
     bool OpensSession,
     ulong Session,
-    ulong Sequence);
+    ulong Sequence)
+{
+    public CallerProof Proof { get; init; }
+}
 
 /// <summary>The outcome of a request at the node that received it.</summary>
-sealed record ClientReply(ClientRequest Request, OperationOutcome Outcome, string? Result, ulong OpenedSession);
+sealed record ClientReply(ClientRequest Request, OperationOutcome Outcome, string? Result, ulong OpenedSession)
+{
+    /// <summary>Gets what the client must verify before it uses the result of a read, or null.</summary>
+    public ReadCondition? Condition { get; init; }
+}

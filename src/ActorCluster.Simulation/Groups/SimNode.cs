@@ -358,6 +358,9 @@ sealed class SimNode
     /// <summary>Receives a client's request from the network.</summary>
     public void Receive(ClientRequest request) => Arrive(_life, () => Replica(request.Group)!.Receive(request));
 
+    /// <summary>Runs an action that has arrived from the network, unless the process is down.</summary>
+    public void Receive(Action action) => Arrive(_life, action);
+
     public void Answer(ClientReply reply) => _simulation.Reply(this, reply);
 
     /// <summary>Passes a write to the log writer.</summary>

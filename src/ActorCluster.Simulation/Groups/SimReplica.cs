@@ -169,11 +169,17 @@ sealed class SimReplica
             if (Core.Role != RaftRole.Leader) _simulation.Coverage.Count("read at a follower");
             if (Core.HasLease) _simulation.Coverage.Count("read by lease");
             var readId = fault == InjectedFault.ReadIdReused ? (ulong)request.Client + 1 : _node.NextReadId();
-            Read(readId, confirmed =>
+            ReadCondition? condition = null;
+            var proven = request.Proof != default && Core.Support is { Needed: > 0 } support
+                && _node.Support.NeedsNoPing(support, request.Proof, out condition) ? support : null;
+            if (proven is not null && condition is null) _simulation.Coverage.Count("read confirmed by its stamp");
+            Read(readId, End, request.Proof.Stamp, proven);
+
+            void End(bool confirmed)
             {
-                if (confirmed) AnswerRead(request);
+                if (confirmed) AnswerRead(request, condition);
                 else _node.Answer(new ClientReply(request, OperationOutcome.NotExecuted, null, 0));
-            });
+            }
         }
         else if (!TryPropose(SimMachine.Encode(request), (outcome, entry, result) => _node.Answer(
             outcome != OperationOutcome.Ok || entry!.Kind != EntryKind.Command
@@ -201,7 +207,9 @@ sealed class SimReplica
     /// <summary>Requests a linearizable read. The caller must then call <see cref="Pump"/>.</summary>
     /// <param name="readId">A read id that has never been used.</param>
     /// <param name="end">Receives true once the state may be read, or false if the read is rejected.</param>
-    public void Read(ulong readId, Action<bool> end)
+    /// <param name="stamp">The stamp of the caller's node, or null.</param>
+    /// <param name="proven">The support with which the read needs no ping, or null.</param>
+    public void Read(ulong readId, Action<bool> end, SupportStamp? stamp = null, LeaderSupport? proven = null)
     {
         if (_hasEnded)
         {
@@ -210,7 +218,8 @@ sealed class SimReplica
         }
 
         _reads.Add(readId, end);
-        if (Core.Support is { } support) _node.Support.Confirm(support, confirmation => ContinueRead(readId, confirmation));
+        if (proven is not null) ContinueRead(readId, proven);
+        else if (Core.Support is { } support) _node.Support.Confirm(support, stamp, confirmation => ContinueRead(readId, confirmation));
         else EnterCore().ReadIndex(readId);
     }
 
@@ -356,7 +365,8 @@ sealed class SimReplica
         _leadership = change;
     }
 
-    void AnswerRead(ClientRequest request) => _node.Answer(new ClientReply(request, OperationOutcome.Ok, ((SimMachine)Machine).Get(request.Key), 0));
+    void AnswerRead(ClientRequest request, ReadCondition? condition = null) =>
+        _node.Answer(new ClientReply(request, OperationOutcome.Ok, ((SimMachine)Machine).Get(request.Key), 0) { Condition = condition });
 
     void CountConflict(LogWrite write)
     {

@@ -14,6 +14,8 @@ sealed class SimSupport(SimNode node, GroupSimulation simulation) : ISupportEpoc
 
     readonly SupportEpochs _epochs = new((ulong)node.Life, KeptWithdrawals);
     readonly ReadConfirmations<Action<LeaderSupport?>> _reads = new((ulong)node.Life << 32, TimeoutTicks);
+    readonly Dictionary<GroupId, NamedSupport> _named = [];
+    SupportStamp? _previousStamp;
 
     public SupportEpoch Current => _epochs.Current;
 
@@ -22,10 +24,24 @@ sealed class SimSupport(SimNode node, GroupSimulation simulation) : ISupportEpoc
         if (simulation.Options.Fault != InjectedFault.SupportNotWithdrawn) _epochs.Withdraw(leader, group);
     }
 
-    /// <summary>Starts to confirm a read, and later passes its confirmation, or null, to an action.</summary>
-    public void Confirm(LeaderSupport support, Action<LeaderSupport?> ended)
+    /// <summary>Returns the stamp of the frame in which this node sends a request now.</summary>
+    public SupportStamp StampRequest()
     {
-        _reads.Add(ended, support);
+        var (previous, current) = (_previousStamp, _previousStamp = Current.ToStamp(node.Uid));
+        return simulation.Options.Fault == InjectedFault.StampBeforeRequest ? previous ?? current : current;
+    }
+
+    /// <inheritdoc cref="NamedSupport.NeedsNoPing"/>
+    public bool NeedsNoPing(LeaderSupport support, CallerProof proof, out ReadCondition? condition)
+    {
+        var named = _named[support.Group] = _reads.Name(support, _named.GetValueOrDefault(support.Group));
+        return named.NeedsNoPing(proof, out condition);
+    }
+
+    /// <summary>Starts to confirm a read, and later passes its confirmation, or null, to an action.</summary>
+    public void Confirm(LeaderSupport support, SupportStamp? stamp, Action<LeaderSupport?> ended)
+    {
+        _reads.Add(ended, support, stamp);
         node.After(0, Pump);
     }
 

@@ -41,6 +41,9 @@ sealed record SwarmOptions
     /// </summary>
     public required bool LeaseReads { get; init; }
 
+    /// <summary>Gets whether the first attempts of reads carry the stamp of a node, or are confirmed by their clients.</summary>
+    public bool CallerProofs { get; init; }
+
     public required NetworkFaults Network { get; init; }
 
     /// <summary>Gets the maximum normal duration of a write, and of a sync.</summary>

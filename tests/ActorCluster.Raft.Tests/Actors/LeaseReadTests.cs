@@ -37,7 +37,7 @@ public sealed class LeaseReadTests
 
             bool TryRead()
             {
-                using var lease = replica.TryBeginLeaseRead();
+                using var lease = TryBeginRead(replica);
                 if (lease is null) return false;
                 write = replica.ReplicateAsync(ByteString.CopyFromUtf8($"{written}"), TestCluster.Soon());
                 Assert.False(SpinWait.SpinUntil(() => machine.Words.Count != written, millisecondsTimeout: 5));
@@ -47,16 +47,18 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public async Task A_leader_without_lease_reads_lends_nothing()
+    public async Task A_leader_with_followers_and_without_lease_reads_lends_nothing()
     {
-        await using var cluster = await TestCluster.StartAsync(1);
+        await using var cluster = await TestCluster.StartAsync(3);
         await cluster.WriteAsync("word");
         Assert.False(Lends(await cluster.LeaderAsync()));
     }
 
+    static IDisposable? TryBeginRead(IReplicaGroup replica) => replica.TryBeginRead(new PendingRead<bool>(static _ => true));
+
     static bool Lends(TestCluster.TestNode node)
     {
-        using var lease = node.Replica.TryBeginLeaseRead();
+        using var lease = TryBeginRead(node.Replica);
         return lease is not null;
     }
 }

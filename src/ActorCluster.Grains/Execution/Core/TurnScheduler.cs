@@ -120,6 +120,10 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
         return call.Mode != CallMode.Read && Pace?.RejectsArrival(call, Waiting) == true ? Admission.TooLate : Admission.Wait;
     }
 
+    /// <summary>Returns whether a first attempt would run immediately, on the committed data and outside any other turn.</summary>
+    public bool StartsAlone(GrainCall call, CallMode mode) =>
+        OwnTurnIn(call) is null && (mode == CallMode.Read ? Writer is not { BlocksReads: true } : Writer is null && _waiting is null);
+
     /// <summary>Returns whether the oldest call must be rejected, because it would use the time of later calls and probably still expire.</summary>
     public bool IsTooLate(Invocation next, long nowMs)
     {
@@ -198,10 +202,12 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
         _slots.Remove(call);
     }
 
+    TurnRef? OwnTurnIn(Invocation call) => OwnTurnIn(call.Request.Call);
+
     /// <summary>Several workers can have the same identity, so a call is never a callback to one of them.</summary>
-    TurnRef? OwnTurnIn(Invocation call)
+    TurnRef? OwnTurnIn(GrainCall? call)
     {
-        if (grain.Form == GrainForm.Worker || call.Request.Call?.Chain is not { } chain) return null;
+        if (grain.Form == GrainForm.Worker || call?.Chain is not { } chain) return null;
         for (var i = chain.Count - 1; i >= 0; i--)
             if (chain[i].Identity == grain.Identity && chain[i].Kind == grain.Kind) return chain[i];
         return null;

@@ -111,7 +111,7 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation, ulon
         replica.ReadSharedAsync(activation.Identity, machine => ReadVersion(machine, session, hash), continuesInline: true, deadline);
 
     public void Confirm(Batch batch, CommitPipeline pipeline, CancellationToken deadline) =>
-        replica.Read(new BatchConfirmation(pipeline, this, batch), deadline);
+        replica.Read(new BatchConfirmation(pipeline, this, batch) { Proof = BatchConfirmation.ProofOf(batch) }, deadline);
 
     /// <summary>Does the work of a read once it is confirmed.</summary>
     public GrainVersionRead ReadVersion(PartitionStateMachine machine, SessionRef? session, ulong hash) =>

@@ -69,7 +69,7 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, No
         if (replica is null) return false;
 
         // The confirmation may belong to a later term, before which another leader may have replaced the activation.
-        var (_, failure) = await replica.ReadAsync(static _ => true, deadline);
+        var (_, failure) = await replica.ReadSharedAsync(activation.Identity, static _ => true, continuesInline: true, deadline);
         return failure is null && replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
     }
 

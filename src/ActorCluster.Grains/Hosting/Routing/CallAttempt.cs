@@ -1,5 +1,6 @@
 using System.Threading.Tasks.Sources;
 using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
@@ -25,10 +26,15 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
     ManualResetValueTaskSourceCore<GrainReply> _completion;
     CancellationTokenRegistration _timeout;
     KindCalls? _calls;
+    ReadCondition? _condition;
     long _began;
     bool _hasReply;
 
     public override IReplyReceiver Reply => this;
+
+    /// <summary>A retry may find an earlier reply, and a transaction or a tick has effects beyond its reply.</summary>
+    public override CallerProof Proof { get; } =
+        question.GrainRequest.Call.IsFirstOrdinaryAttempt ? new(question.Stamp, question.CallerConfirms) : default;
 
     public CallGrain Request { get; } = question.GrainRequest;
 
@@ -99,6 +105,7 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
         if (Interlocked.Exchange(ref _hasReply, true)) return;
 
         _timeout.Unregister();
+        _condition = response.Condition;
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         if (response.Reply.Failure is null) Finish(response.Reply);
@@ -181,7 +188,7 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
 
     GrainReply IValueTaskSource<GrainReply>.GetResult(short token) => _completion.GetResult(token);
 
-    LinkMessage IValueTaskSource<LinkMessage>.GetResult(short token) => new() { GrainReply = _completion.GetResult(token) };
+    LinkMessage IValueTaskSource<LinkMessage>.GetResult(short token) => new() { GrainReply = _completion.GetResult(token), Condition = _condition };
 
     public ValueTaskSourceStatus GetStatus(short token) => _completion.GetStatus(token);
 

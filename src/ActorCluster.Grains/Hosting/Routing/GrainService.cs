@@ -60,9 +60,26 @@ sealed class GrainService(
         return attempt.ReplyAsync();
     }
 
-    ValueTask<LinkMessage> RespondAsync(LinkPeer from, LinkMessage question) => question.GrainRequest.Call is null
-        ? new(new LinkMessage { GrainReply = Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "the request has no call")) })
-        : Start(question, from, CancellationToken.None).ResponseAsync();
+    ValueTask<LinkMessage> RespondAsync(LinkPeer from, LinkMessage question) => question switch
+    {
+        { GrainRequest.Call: null } =>
+            new(new LinkMessage { GrainReply = Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "the request has no call")) }),
+        { Condition: not null } => ConfirmAsync(question),
+        _ => Start(question, from, CancellationToken.None).ResponseAsync(),
+    };
+
+    /// <summary>Confirms a reply whose caller could not. It stands if no later leader had been elected when the call was made.</summary>
+    async ValueTask<LinkMessage> ConfirmAsync(LinkMessage question)
+    {
+        var (identity, condition) = (question.GrainRequest.Identity, question.Condition);
+        var admission = _dispatcher.Admit(RequestTarget.OfKey(identity));
+        if (admission.IsRejected) return new LinkMessage { GrainReply = Fail(admission.Failure) };
+
+        var (replica, deadline) = (admission.Replica, _dispatcher.Deadline(RequestDispatcher.TimeLeft(question)));
+        var (_, failure) = await replica.ReadSharedAsync(identity, static _ => true, continuesInline: false, deadline);
+        var stands = failure is null && replica.Group.Id.Value == condition.Group && replica.Leads(replica.EpochGeneration, condition.Term);
+        return new LinkMessage { GrainReply = stands ? new() : Fail(failure ?? node.State.NotLeader(admission.Partition)), IsConfirmation = stands };
+    }
 
     CallAttempt Start(LinkMessage question, LinkPeer? from, CancellationToken cancellation)
     {

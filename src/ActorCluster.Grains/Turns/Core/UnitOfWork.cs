@@ -42,6 +42,9 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     /// <summary>Gets whether this is the work of <see cref="StrayCode"/>, which belongs to no turn.</summary>
     public bool IsNeverCommitted { get; init; }
 
+    /// <summary>Gets or sets whether a getter has returned what follows from its arguments and the committed bytes alone.</summary>
+    public bool HasPureReply { get; set; }
+
     /// <summary>Gets the state. This is safe from any thread: if several load it concurrently, all get the copy of the first.</summary>
     public WorkingCopy State => _state ?? Interlocked.CompareExchange(ref _state, LoadState(), null) ?? _state;
 

@@ -41,7 +41,11 @@ static class UncopiedState
         if (isVerified && HasChanged(state, original, image)) throw WrongProof(grain);
 
         // The getter has no effects, so it can run again on the turn's own copy.
-        return isScalar || IsWrittenWithoutUserCode(reply, original) ? reply : call(target, message, deadline);
+        if (!isScalar && !IsWrittenWithoutUserCode(reply, original)) return call(target, message, deadline);
+
+        // A field that is not stored can refer to an object that changes without a turn.
+        grain.RunningWork!.HasPureReply = original.Plan is { DropsFields: false };
+        return reply;
     };
 
     static SpareState? Peek(ReplicatedGrain grain, bool isScalar)

@@ -11,6 +11,9 @@ sealed class PeerSupport(int capacity = RaftLimits.SupportWithdrawals)
     SupportEpoch _known;
     SupportEpoch _floor;
 
+    /// <summary>Gets the epoch up to which all withdrawals are known.</summary>
+    public SupportEpoch Known => _known;
+
     public SupportPing NewPing(ulong number) => new() { Number = number, KnownIncarnation = _known.Incarnation, KnownCounter = _known.Counter };
 
     /// <summary>Takes the response to the latest ping.</summary>

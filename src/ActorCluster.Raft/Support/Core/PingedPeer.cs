@@ -33,16 +33,16 @@ sealed class PingedPeer<TRead>(NodeUid uid)
     /// <summary>Gets or sets whether the last ping has timed out, so that no read waits for the peer.</summary>
     public bool IsSilent { get; set; }
 
-    /// <summary>Gets or sets whether a read has skipped the silent peer, which a ping must then check.</summary>
-    public bool WasSkipped { get; set; }
+    /// <summary>Gets or sets whether a ping must check the peer, because a read has skipped it as silent or had an unknown stamp of it.</summary>
+    public bool NeedsCheck { get; set; }
 
-    public bool NeedsPing => InFlight == 0 ? Later.Count > 0 || WasSkipped : MustResend;
+    public bool NeedsPing => InFlight == 0 ? Later.Count > 0 || NeedsCheck : MustResend;
 
     public void BeginPing(ulong number, long now)
     {
         (Covered, Later) = (Later, Covered);
         InFlight = number;
-        WasSkipped = false;
+        NeedsCheck = false;
         Ticks = 0;
         _sentAt = now;
     }

@@ -10,7 +10,8 @@ namespace ActorCluster.Raft.Support;
 /// <remarks>
 /// A replica withdraws its support before it leaves a term. Each of those supporters was therefore still in the leader's term when the read arrived,
 /// and a later leader needs the vote of one of them or of the leader. This is the argument for ReadIndex (Raft thesis, section 6.4), so it assumes
-/// nothing about clocks: the time only ranks the peers. tests/Models checks it exhaustively.
+/// nothing about clocks: the time only ranks the peers. A supporter's stamp that was read after the caller made the read shows the same for that
+/// moment, which is enough for linearizability. tests/Models checks both exhaustively.
 /// </remarks>
 /// <param name="lastPing">A number that is not reused after a restart, so that a late response to an earlier incarnation confirms nothing.</param>
 /// <param name="timeoutTicks">The number of ticks after which a ping times out.</param>
@@ -29,7 +30,27 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
     /// <summary>Gets whether no peer has been pinged recently, so that ticks have no effect.</summary>
     public bool IsIdle => _peers.Count == 0;
 
-    public void Add(TRead read, LeaderSupport support) => Advance(new WaitingRead<TRead>(read, support));
+    /// <summary>Gets a number that changes when a response shows a new epoch, so that <see cref="Name"/> may return newer stamps.</summary>
+    public int Version { get; private set; }
+
+    /// <summary>Starts to confirm a read. The stamp of the caller's node, if any, replaces that node's response.</summary>
+    public void Add(TRead read, LeaderSupport support, SupportStamp? stamp = null)
+    {
+        var waiting = new WaitingRead<TRead>(read, support);
+        if (support.IndexOf(stamp) is >= 0 and var supporter) CountStamp(waiting, supporter, SupportEpoch.Of(stamp!));
+        Advance(waiting);
+    }
+
+    /// <summary>Returns the stamps of a support, which are the earlier ones unless a newer stamp may be known.</summary>
+    public NamedSupport Name(LeaderSupport support, NamedSupport? earlier)
+    {
+        if (earlier?.IsCurrent(support, Version) == true) return earlier;
+
+        var condition = new ReadCondition { Group = support.Group.Value, Term = support.Term, Needed = (uint)support.Needed };
+        foreach (var (voter, given) in support.Supporters)
+            if (LatestEpochOf(voter, support.Group, given) is { } epoch) condition.Stamps.Add(epoch.ToStamp(voter));
+        return new NamedSupport(support, condition, Version);
+    }
 
     /// <summary>Returns the reads that have ended since the last call, or null.</summary>
     public List<WaitingRead<TRead>>? TakeEnded()
@@ -58,6 +79,7 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
         // A response to an earlier ping may be older than the reads that wait now.
         if (_peers.GetValueOrDefault(from) is not { InFlight: > 0 } peer || response.Number != peer.InFlight) return;
 
+        if (peer.Support.Known != new SupportEpoch(incarnation, response.Counter)) Version++;
         peer.Support.Receive(incarnation, response);
         peer.IsSilent = false;
         peer.EndPing(now);
@@ -88,6 +110,29 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
         }
 
         _peers.Clear();
+    }
+
+    /// <summary>Returns the latest epoch in which a support is known to stand, or null if it has been withdrawn.</summary>
+    SupportEpoch? LatestEpochOf(NodeUid voter, GroupId group, SupportEpoch given)
+    {
+        if (_peers.GetValueOrDefault(voter)?.Support is not { } peer) return given;
+        return peer.Stands(group, given) ? SupportEpoch.Max(given, peer.Known) : null;
+    }
+
+    void CountStamp(WaitingRead<TRead> read, int supporter, SupportEpoch stamp)
+    {
+        var (voter, given) = read.Support.Supporters[supporter];
+        if (LatestEpochOf(voter, read.Support.Group, given) == stamp)
+        {
+            read.MarkAsked(supporter);
+            read.Missing--;
+        }
+        else if (PeerOf(voter) is var peer && !peer.Support.Known.IsAtLeast(stamp))
+        {
+            // The read may ask a faster peer, so nothing else would fetch the withdrawals that make this node's next stamps usable.
+            peer.NeedsCheck = true;
+            HasPings |= peer.NeedsPing;
+        }
     }
 
     void TickInFlight(PingedPeer<TRead> peer, long now)
@@ -147,7 +192,7 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
             var peer = PeerOf(supporters[i].Voter);
             if (peer.IsSilent)
             {
-                peer.WasSkipped = true;
+                peer.NeedsCheck = true;
                 HasPings |= peer.NeedsPing;
                 continue;
             }
