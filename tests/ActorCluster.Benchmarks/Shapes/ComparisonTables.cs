@@ -13,7 +13,7 @@ static class ComparisonTables
         $"Calls per second with three processes each; {schedule.Text}",
         "The systems take turns, and a ratio is the median of the ratios of paired runs.",
         $"Runtime settings of this build's nodes and of the load generator: {ServerHost.RuntimeSettings}",
-        "The silos have .NET's defaults instead of the settings that the package ActorCluster.Server adds.",
+        "A peer's servers have .NET's defaults instead of the settings that the package ActorCluster.Server adds.",
     ];
 
     /// <summary>Returns a throughput table for each optional system that was measured.</summary>
@@ -29,7 +29,7 @@ static class ComparisonTables
     }
 
     public static Report Costs(IReadOnlyList<RowRuns> rows) => new(
-        [$"Cost per call ({string.Join("; ", SystemsOf(rows))}). Server figures are sums over three nodes, or over three silos and PostgreSQL."],
+        [$"Cost per call ({string.Join("; ", SystemsOf(rows))}). Server figures are sums over all of a system's servers, including its database."],
         ["Row", "Server CPU, µs", "Client CPU, µs", "Server allocations, bytes", "Client allocations, bytes", "Log, bytes"],
         [.. rows.Select(Costs)]);
 
@@ -37,7 +37,7 @@ static class ComparisonTables
     public static string[] Rates(RowRuns row, string system, string peer) =>
         [Cells.Number(row.Median(system)?.PerSecond), Cells.Number(row.Median(peer)?.PerSecond), row.RatioRange(system, peer)];
 
-    static Report Throughput(IReadOnlyList<RowRuns> rows, string system, string peer) => new(
+    public static Report Throughput(IReadOnlyList<RowRuns> rows, string system, string peer) => new(
         [$"Calls per second of {system} and {peer}"],
         ["Row", system, peer, "Range of ratios", "Ratio", "Ratio of server CPU"],
         [

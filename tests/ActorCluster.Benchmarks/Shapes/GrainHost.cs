@@ -4,6 +4,7 @@ using ActorCluster.Benchmarks.Availability;
 using ActorCluster.Benchmarks.Calls;
 using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Indexes;
+using ActorCluster.Benchmarks.PlainActors;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Workflows;
@@ -32,6 +33,7 @@ static class GrainHost
         var onDisk = new Option<bool>("--grains-on-disk");
         var secret = new Option<string?>("--cluster-secret");
         var workflows = new Option<bool>("--workflows");
+        var plainActors = new Option<bool>("--plain-actors");
         var patients = new Option<bool>("--patients");
         var remote = new Option<bool>("--remote");
         var onlyStorage = new Option<bool>("--only-storage");
@@ -39,7 +41,7 @@ static class GrainHost
         var command = new Command(Verb)
         {
             name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, patients, remote, onlyStorage, noStorage,
-            secret,
+            secret, plainActors,
         };
         var customers = new CustomerHostOptions();
         customers.AddTo(command);
@@ -71,6 +73,8 @@ static class GrainHost
             if (!parsed.GetValue(onlyStorage)) AddGrains(builder.Services, options, customers.IsEnabled(parsed));
             if (parsed.GetValue(patients) && !parsed.GetValue(onlyStorage)) AddPatients(builder.Services, new Dependency(parsed.GetValue(data)!));
             if (parsed.GetValue(workflows)) builder.Services.AddWorkflows();
+            if (parsed.GetValue(plainActors))
+                builder.Services.AddProtoActors(proto => Array.ForEach(SuccessorActor.Kinds, kind => proto.AddKind(kind)));
             await builder.Build().RunAsync(ct);
             return 0;
         });

@@ -20,6 +20,8 @@ sealed record GrainHostSettings
 
     public bool HasWorkflows { get; init; }
 
+    public bool HasPlainActors { get; init; }
+
     /// <summary>Gets whether the nodes have the grain and the health check of the <c>availability</c> command.</summary>
     public bool HasPatients { get; init; }
 
@@ -40,6 +42,7 @@ sealed record GrainHostSettings
         if (IsRemote) arguments.Add("--remote");
         if (ApplicationNodes > 0) arguments.Add(isMember ? "--only-storage" : "--no-storage");
         if (HasWorkflows) arguments.Add("--workflows");
+        if (HasPlainActors) arguments.Add("--plain-actors");
         if (HasPatients) arguments.Add("--patients");
         if (Customers is { } customers) arguments.AddRange(CustomerHostOptions.Arguments(customers, web));
         return [.. arguments];

@@ -36,6 +36,27 @@ sealed class ServerProcess(string name, IPEndPoint http, string logFile, string 
         _process = Process.Start(start) ?? throw new InvalidOperationException("/bin/sh could not be started");
     }
 
+    /// <summary>Waits for up to a minute until the server accepts connections.</summary>
+    public async Task WaitListeningAsync(CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(TimeSpan.FromSeconds(60));
+        while (true)
+        {
+            ThrowIfEnded();
+            using var probe = new TcpClient();
+            try
+            {
+                await probe.ConnectAsync(http, limit.Token);
+                return;
+            }
+            catch (SocketException)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(100), limit.Token);
+            }
+        }
+    }
+
     public const int SignalKill = 9;
     public const int SignalTerminate = 15;
     public const int SignalStop = 19;

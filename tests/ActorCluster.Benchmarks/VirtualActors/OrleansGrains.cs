@@ -61,7 +61,7 @@ sealed class OrleansGrains : GrainSystem
         {
             _customers?.LimitMemory(server);
             server.Start();
-            await ListensAsync(server, ct); // the other silos join through the first
+            await server.WaitListeningAsync(ct); // the other silos join through the first
         }
 
         var builder = ServerHost.CreateBuilder();
@@ -108,25 +108,5 @@ sealed class OrleansGrains : GrainSystem
 
         foreach (var server in _servers) server.Dispose();
         _postgres?.Dispose();
-    }
-
-    static async Task ListensAsync(ServerProcess server, CancellationToken ct)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(TimeSpan.FromSeconds(60));
-        while (true)
-        {
-            server.ThrowIfEnded();
-            using var probe = new System.Net.Sockets.TcpClient();
-            try
-            {
-                await probe.ConnectAsync(server.Http, limit.Token);
-                return;
-            }
-            catch (System.Net.Sockets.SocketException)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(100), limit.Token);
-            }
-        }
     }
 }
