@@ -17,6 +17,12 @@ sealed class CallLoad(string name, int callers, Func<long, Task> call, Func<long
     /// <summary>Gets the fixed number of calls per second, or null for a closed loop.</summary>
     public int? Rate { get; init; }
 
+    /// <summary>Gets the number of items in each call, such as the events of a batch. Each item counts as a call in all results.</summary>
+    public int ItemsPerCall { get; init; } = 1;
+
+    /// <summary>Gets a function that waits for the background work that the calls have started, or null. The wait is part of each run.</summary>
+    public Func<Task>? Drain { get; init; }
+
     /// <summary>Gets the latencies of the last run, if the load has a fixed rate.</summary>
     public LatencyHistogram? Latencies { get; private set; }
 
@@ -26,7 +32,8 @@ sealed class CallLoad(string name, int callers, Func<long, Task> call, Func<long
     {
         var clock = Stopwatch.StartNew();
         if (Rate is { } rate) Latencies = await FixedRate.RunAsync(rate, callers, call, duration, ct);
-        var calls = Latencies?.Total ?? await RunClosedLoopAsync(clock, duration, ct);
+        var calls = ItemsPerCall * (Latencies?.Total ?? await RunClosedLoopAsync(clock, duration, ct));
+        if (Drain is not null) await Drain();
         _completed += calls;
         return (calls, clock.Elapsed);
     }

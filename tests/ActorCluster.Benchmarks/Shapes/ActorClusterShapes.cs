@@ -96,7 +96,7 @@ sealed class ActorClusterShapes : IShapeSystem
         : new(
             (identity, first, count) => Client.Catalog(identity).Fill(first, count),
             (identity, sku) => Client.Catalog(identity).Restock(sku),
-            (identity, sku) => Client.Catalog(identity).Find(sku),
+            (identity, sku) => shape.UsesGetValueOrDefault ? Client.Catalog(identity).FindOrDefault(sku)! : Client.Catalog(identity).Find(sku),
             (identity, first, count) => Client.Catalog(identity).Stock(first, count));
 
     public GrainCustomers Customers(StateStyle style) => new ActorClusterCustomers(Client, style);

@@ -13,6 +13,9 @@ public interface ICatalog : IGrain
     Task<Product> Find(string sku);
 
     [ReadOnly]
+    Task<Product?> FindOrDefault(string sku);
+
+    [ReadOnly]
     Task<long> Stock(int first, int count);
 }
 
@@ -27,6 +30,8 @@ public sealed class CatalogGrain : Grain<CatalogState>, ICatalog
     public Task<int> Restock(string sku) => Task.FromResult(State.Products.Restock(sku));
 
     public new Task<Product> Find(string sku) => Task.FromResult(State.Products[sku]);
+
+    public Task<Product?> FindOrDefault(string sku) => Task.FromResult(State.Products.GetValueOrDefault(sku));
 
     public Task<long> Stock(int first, int count) => Task.FromResult(State.Products.Stock(first, count));
 }

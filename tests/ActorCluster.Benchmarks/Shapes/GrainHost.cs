@@ -3,6 +3,7 @@ using System.Net;
 using ActorCluster.Benchmarks.Availability;
 using ActorCluster.Benchmarks.Calls;
 using ActorCluster.Benchmarks.Customers;
+using ActorCluster.Benchmarks.Features;
 using ActorCluster.Benchmarks.Indexes;
 using ActorCluster.Benchmarks.PlainActors;
 using ActorCluster.Benchmarks.Systems;
@@ -34,6 +35,7 @@ static class GrainHost
         var secret = new Option<string?>("--cluster-secret");
         var workflows = new Option<bool>("--workflows");
         var plainActors = new Option<bool>("--plain-actors");
+        var hub = new Option<string?>("--hub");
         var patients = new Option<bool>("--patients");
         var remote = new Option<bool>("--remote");
         var onlyStorage = new Option<bool>("--only-storage");
@@ -41,7 +43,7 @@ static class GrainHost
         var command = new Command(Verb)
         {
             name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, patients, remote, onlyStorage, noStorage,
-            secret, plainActors,
+            secret, plainActors, hub,
         };
         var customers = new CustomerHostOptions();
         customers.AddTo(command);
@@ -53,6 +55,7 @@ static class GrainHost
             var builder = ServerHost.CreateBuilder();
             customers.AddServices(
                 parsed, builder.Services, (provider, style) => new ActorClusterCustomers(provider.GetRequiredService<IGrainCaller>(), style));
+            if (parsed.GetValue(hub) is { } web) AddHub(builder.Services, IPEndPoint.Parse(web));
             builder.Services
                 .AddSingleton<IFileSystem>(files)
                 .AddHostedService(_ => new UsageEndpoint(IPEndPoint.Parse(parsed.GetValue(usage)!), () => files.LogBytes))
@@ -81,6 +84,10 @@ static class GrainHost
         return command;
     }
 
+    /// <summary>Call this before adding the node, so that the hub listens once the node is ready.</summary>
+    static void AddHub(IServiceCollection services, IPEndPoint web) => services.AddHostedService(provider =>
+        RelayHub.CreateServer(web, signalR => signalR.AddActorCluster().Services.AddSingleton(provider.GetRequiredService<IGrainCaller>())));
+
     static void AddPatients(IServiceCollection services, Dependency dependency) => services
         .AddSingleton(dependency)
         .AddGrain<PatientGrain>()
@@ -99,6 +106,8 @@ static class GrainHost
             .AddGrain<Topics.TotalGrain>()
             .AddGrain<Topics.StalledGrain>(Topics.StalledGrain.KindName)
             .AddGrain<Growth.DocumentGrain>()
+            .AddGrain<EchoGrain>()
+            .AddGrain<AlarmGrain>()
             .AddGrain<CatalogGrain>()
             .AddGrain<InventoryGrain>(options: options);
         if (hasCustomers) ActorClusterCustomers.AddGrains(services, options);

@@ -22,6 +22,9 @@ sealed record GrainHostSettings
 
     public bool HasPlainActors { get; init; }
 
+    /// <summary>Gets whether the nodes serve a SignalR hub on their web endpoints.</summary>
+    public bool HasHub { get; init; }
+
     /// <summary>Gets whether the nodes have the grain and the health check of the <c>availability</c> command.</summary>
     public bool HasPatients { get; init; }
 
@@ -43,6 +46,7 @@ sealed record GrainHostSettings
         if (ApplicationNodes > 0) arguments.Add(isMember ? "--only-storage" : "--no-storage");
         if (HasWorkflows) arguments.Add("--workflows");
         if (HasPlainActors) arguments.Add("--plain-actors");
+        if (HasHub) arguments.AddRange("--hub", web.ToString());
         if (HasPatients) arguments.Add("--patients");
         if (Customers is { } customers) arguments.AddRange(CustomerHostOptions.Arguments(customers, web));
         return [.. arguments];

@@ -18,6 +18,8 @@ sealed class OrleansShapes(string directory, CustomerSettings? customers) : ISha
 
     public string Processes => ServerProcess.Describe(_system.Servers);
 
+    public Orleans.IGrainFactory Grains => _system.Grains;
+
     public Task StartAsync(CancellationToken ct) => _system.StartAsync(ct);
 
     public Task<Usage> UsageAsync(CancellationToken ct) => _system.UsageAsync(ct);

@@ -40,12 +40,21 @@ sealed record Shape(string Name, Work Work, int Grains, int Callers, int Entries
         new("read-small-x16", Work.ReadEntry, Grains: 16, Callers: 16, Entries: 10),
         new("read-large", Work.ReadEntry, Grains: 1, Callers: 16, Entries: 10_000, Baseline: "read-small"),
         new("read-large-x16", Work.ReadEntry, Grains: 16, Callers: 16, Entries: 10_000, Baseline: "read-small-x16"),
+        new("lookup-small-x16", Work.ReadEntry, Grains: 16, Callers: 16, Entries: 10) { UsesGetValueOrDefault = true },
+        new("lookup-large-x16", Work.ReadEntry, Grains: 16, Callers: 16, Entries: 10_000, Baseline: "lookup-small-x16")
+        {
+            UsesGetValueOrDefault = true,
+        },
+        new("collection-small-x16", Work.ChangeEntry, Grains: 16, Callers: 16, Entries: 10) { IsCollection = true },
         new("collection", Work.ChangeEntry, Grains: 1, Callers: 16, Entries: 10_000, Required: 40) { IsCollection = true },
         new("collection-x16", Work.ChangeEntry, Grains: 16, Callers: 16, Entries: 10_000, Required: 40) { IsCollection = true },
     ];
 
     /// <summary>Gets whether ActorCluster keeps the entries in a durable dictionary. Orleans always keeps them in the state.</summary>
     public bool IsCollection { get; init; }
+
+    /// <summary>Gets whether ActorCluster's grain reads without the indexer. That can decide whether it counts as a pure getter.</summary>
+    public bool UsesGetValueOrDefault { get; init; }
 
     /// <summary>Gets the fixed number of reads per second, or null for a closed loop.</summary>
     public int? Rate { get; init; }
@@ -56,6 +65,7 @@ sealed record Shape(string Name, Work Work, int Grains, int Callers, int Entries
         Work.ReadCounter => "Read a counter",
         Work.WriteField => "Write a field in memory",
         Work.WriteFieldUnchecked => "The same without the quorum check",
+        _ when UsesGetValueOrDefault => string.Create(CultureInfo.InvariantCulture, $"Read 1 of {Entries:N0} with GetValueOrDefault"),
         _ => string.Create(
             CultureInfo.InvariantCulture,
             $"{(Work == Work.ChangeEntry ? "Change" : "Read")} 1 of {Entries:N0} in a {(IsCollection ? "collection" : "state")}"),

@@ -10,6 +10,9 @@ public interface IPayer : IGrain
 
     [Transaction]
     Task Pay(string to);
+
+    [Transaction]
+    Task PayAll(string[] to);
 }
 
 public sealed class PayerGrain : Grain<TallyState>, IPayer
@@ -20,5 +23,11 @@ public sealed class PayerGrain : Grain<TallyState>, IPayer
     {
         State.Value--;
         return Grains.Payer(to).Add(1);
+    }
+
+    public Task PayAll(string[] to)
+    {
+        State.Value -= to.Length;
+        return Task.WhenAll(to.Select(account => Grains.Payer(account).Add(1)));
     }
 }

@@ -11,6 +11,9 @@ public interface IOrleansPayer : global::Orleans.IGrainWithStringKey
 
     [global::Orleans.Transaction(global::Orleans.TransactionOption.Create)]
     Task Pay(string to);
+
+    [global::Orleans.Transaction(global::Orleans.TransactionOption.Create)]
+    Task PayAll(string[] to);
 }
 
 [global::Orleans.Concurrency.Reentrant]
@@ -25,5 +28,11 @@ public sealed class OrleansPayerGrain([TransactionalState("balance", OrleansPaye
     {
         await Add(-1);
         await GrainFactory.GetGrain<IOrleansPayer>(to).Add(1);
+    }
+
+    public async Task PayAll(string[] to)
+    {
+        await Add(-to.Length);
+        await Task.WhenAll(to.Select(account => GrainFactory.GetGrain<IOrleansPayer>(account).Add(1)));
     }
 }
