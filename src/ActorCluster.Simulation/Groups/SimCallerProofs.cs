@@ -1,6 +1,7 @@
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
+using ActorCluster.Simulation.Histories;
 
 namespace ActorCluster.Simulation.Groups;
 
