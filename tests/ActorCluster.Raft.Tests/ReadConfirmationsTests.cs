@@ -140,6 +140,56 @@ public sealed class ReadConfirmationsTests
         Assert.Equal([("third", true)], TakeEnded());
     }
 
+    [Fact]
+    public void A_supporters_stamp_replaces_its_ping()
+    {
+        _reads.Add("of three", SupportOf(1), StampOf(Third));
+        Assert.Equal([("of three", true)], TakeEnded());
+        Assert.Empty(TakePings());
+
+        _reads.Add("of five", SupportOf(1) with { Needed = 2 }, StampOf(Second));
+        Assert.Empty(TakeEnded());
+        var ping = Assert.Single(TakePings());
+        Assert.Equal(Third, ping.To);
+        Deliver(ping);
+        Assert.Equal([("of five", true)], TakeEnded());
+    }
+
+    [Fact]
+    public void An_unknown_stamp_fetches_the_withdrawals_and_then_counts_only_for_support_that_stands()
+    {
+        var (withdrawn, standing) = (SupportOf(1), SupportOf(2));
+        var named = _reads.Name(standing, earlier: null);
+        _nodes[Third].Withdraw(Leader, withdrawn.Group);
+        var proof = new CallerProof(StampOf(Third), CallerConfirms: true);
+        Assert.False(named.NeedsNoPing(proof, out _));
+
+        _reads.Add("first", standing, proof.Stamp);
+        Assert.Empty(TakeEnded());
+        DeliverAll();
+
+        Assert.True(_reads.Name(standing, named).NeedsNoPing(proof, out var condition));
+        Assert.Null(condition);
+        Assert.False(_reads.Name(withdrawn, earlier: null).NeedsNoPing(proof, out _));
+    }
+
+    [Fact]
+    public void A_condition_names_only_the_support_that_stands()
+    {
+        var support = SupportOf(1);
+        var proof = new CallerProof(new SupportStamp { Node = 9 }, CallerConfirms: true);
+        _nodes[Second].Withdraw(Leader, support.Group);
+        _reads.Add("read", support);
+        DeliverAll();
+
+        Assert.True(_reads.Name(support, earlier: null).NeedsNoPing(proof, out var condition));
+        Assert.Equal([StampOf(Third)], condition!.Stamps);
+        Assert.False(_reads.Name(support with { Needed = 2 }, earlier: null).NeedsNoPing(proof, out _));
+        Assert.False(_reads.Name(support, earlier: null).NeedsNoPing(proof with { CallerConfirms = false }, out _));
+    }
+
+    SupportStamp StampOf(NodeUid node) => _nodes[node].Current.ToStamp(node);
+
     LeaderSupport SupportOf(ulong group) =>
         new(new GroupId(group), Term: 1, ConfigIndex: 1, Needed: 1, [.. _nodes.Select(node => (node.Key, node.Value.Current))]);
 

@@ -59,6 +59,24 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
                 c => !summary.Coverage.Counts.TryGetValue(c, out var times) || times == 0));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Reads_that_their_callers_confirm_are_linearizable(int nodes)
+    {
+        HashSet<string> covered = [];
+        for (var seed = 1UL; seed <= (ulong)Sweep.Seeds(usual: 8, large: 300); seed++)
+        {
+            var options = SwarmOptions.Draw(seed) with { Nodes = nodes, Voters = nodes, Groups = 2, LeaseReads = false, CallerProofs = true };
+            var report = GroupSimulation.Run(options with { Moves = [.. options.Moves.Union([NemesisMove.StallLeader])] });
+            if (report.Failure is not null) Assert.Fail(FailureReport.Of(report));
+            covered.UnionWith(report.Coverage.Counts.Keys);
+        }
+
+        Assert.Superset(new HashSet<string> { "read confirmed by its client", "condition of a read failed" }, covered);
+        Assert.True(nodes > 3 || covered.Contains("read confirmed by its stamp"));
+    }
+
     /// <summary>
     /// Real connections do not duplicate requests either. A late copy of a rejected write would be executed, which random runs hit once in thousands.
     /// </summary>

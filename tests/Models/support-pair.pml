@@ -32,6 +32,7 @@ bool hasArrived, hadLeftAtArrival;
 
 /* A run uses either the leader's ping or a stamp, because they do not affect each other. */
 bool usesStamp;
+hidden byte index;
 byte named;        /* the stamp that the leader's ReadCondition names, however long ago it was derived */
 byte stamp;        /* the stamp that the caller relies on */
 
@@ -82,7 +83,10 @@ inline name() {
 #else
   :: recorded >= floor && recorded >= withdrawn ->
 #endif
-     named = (known > recorded -> known : recorded)
+     named = (known > recorded -> known : recorded);
+     /* Nothing else of the leader matters from now on, and forgetting it keeps the search small. */
+     recorded = 0; known = 0; floor = 0; withdrawn = 0; lastPing = 0; inFlight = 0; supports[0] = 0; supports[1] = 0;
+     for (index : 1 .. MAX_PINGS) { pingKnown[index] = 0; responses[index].epoch = 0; responses[index].floor = 0; responses[index].withdrawn = 0 }
   :: else
   fi
 }
@@ -121,8 +125,8 @@ end:
      }
 
   /* The leader records a support, however old it is. */
-  :: atomic { supports[0] != 0 -> recorded = supports[0] }
-  :: atomic { supports[1] != 0 -> recorded = supports[1] }
+  :: atomic { named == 0 && supports[0] != 0 -> recorded = supports[0] }
+  :: atomic { named == 0 && supports[1] != 0 -> recorded = supports[1] }
   :: atomic {
        !usesStamp && !hasArrived && recorded != 0 -> hasArrived = true; hadLeftAtArrival = hasLeft; readSupport = recorded;
 #ifdef FAULT_EARLIER_PING
@@ -132,17 +136,18 @@ end:
 #endif
      }
   :: atomic { usesStamp && named == 0 && recorded != 0 -> name() }
-  /* A caller makes a read, which the leader serves before or after the stamp is read. An earlier read could not break the property. */
-  :: atomic { usesStamp && !hasArrived && hasLeft -> hasArrived = true; hadLeftAtArrival = true }
-  /* The follower's node stamps the read's request, or its response to a ping that the caller has sent after the read. */
+  /*
+   * The follower's node stamps a read's request, or its response to a ping that the caller has sent after the read. The leader serves the read
+   * before or after that. Only a read that is made after the follower has left can break the property.
+   */
 #ifdef FAULT_STAMP_BEFORE_REQUEST
   :: atomic { usesStamp && stamp == 0 -> stamp = CURRENT }
 #else
-  :: atomic { usesStamp && stamp == 0 && hasArrived -> stamp = CURRENT }
+  :: atomic { usesStamp && stamp == 0 && hasLeft -> stamp = CURRENT }
 #endif
-  :: atomic { hasArrived && stamp != 0 && stamp == named -> assert(!hadLeftAtArrival) }
+  :: atomic { hasLeft && stamp != 0 -> assert(stamp != named) }
   /* A new ping replaces the one in flight, which has timed out. */
-  :: atomic { lastPing < MAX_PINGS -> lastPing++; inFlight = lastPing; pingKnown[lastPing] = known }
+  :: atomic { named == 0 && lastPing < MAX_PINGS -> lastPing++; inFlight = lastPing; pingKnown[lastPing] = known }
   :: atomic { lastPing >= 1 -> respond(1) }
   :: atomic { lastPing >= 2 -> respond(2) }
   :: atomic { inFlight != 0 && responses[inFlight].epoch != 0 -> receive(lastPing) }

@@ -117,6 +117,9 @@ static class InteractionScript
             case "clock": // clock 1,2 300: advances these nodes' clocks by milliseconds, without ticks
                 foreach (var uid in Uids(words[1])) world[uid].Advance(Number(words[2]) * 1000);
                 break;
+            case "wall-clock": // wall-clock 1,2 -300: moves only these nodes' wall clocks by milliseconds
+                foreach (var uid in Uids(words[1])) world[uid].MoveWallClock(long.Parse(words[2], CultureInfo.InvariantCulture) * 1000);
+                break;
             case "rush": // rush 1,2 3: delivers ticks without advancing the clock, as after a pause
                 foreach (var uid in Uids(words[1]))
                 {

@@ -9,6 +9,7 @@ sealed class Replica
     readonly IRandomSource _random;
     readonly Queue<StorageWrite> _writes = new();
     readonly Queue<IReadOnlyList<Entry>> _applies = new();
+    long _wallOffset;
 
     public Replica(RaftConfig config, GroupConfig members, IRandomSource random)
     {
@@ -41,6 +42,14 @@ sealed class Replica
     {
         ClockMicros += micros;
         Core.Now = ClockMicros;
+        Core.SetWallClock(ClockMicros + _wallOffset);
+    }
+
+    /// <summary>Moves only this node's wall clock, as a suspend or a correction does.</summary>
+    public void MoveWallClock(long micros)
+    {
+        _wallOffset += micros;
+        Advance(0);
     }
 
     /// <summary>Delivers a tick and advances the clock by the same duration.</summary>
