@@ -70,7 +70,9 @@ sealed class Link
     /// <summary>Requests the peer's stamp, unless the link is down.</summary>
     public void Ping(ulong number)
     {
+        Volatile.Write(ref _usedAt, _time.GetTimestamp());
         if (_channel.Down is null) _channel.Ping(number);
+        else _missed?.TrySetResult();
     }
 
     /// <summary>Triggers an immediate reconnect, because the peer has connected to this node.</summary>

@@ -76,12 +76,24 @@ public sealed class ReadVerifierTests : IPingedNodes
         Assert.False(await verified);
         Assert.False(await _reads.VerifyAsync(second, OfOne));
         Assert.Single(_pings, ping => ping.Address == "all");
-        var declined = Enumerable.Range(0, 2 * ReadVerifier.CallsAfterFailure).Count(_ => _reads.Begin(Partition).Number == 0);
-        Assert.Equal(ReadVerifier.CallsAfterFailure - 1, declined);
+        Assert.Equal(ReadVerifier.CallsAfterFailure, CountUntilOffer());
+    }
+
+    [Fact]
+    public async Task A_caller_that_cannot_verify_any_condition_offers_ever_more_rarely()
+    {
+        var ofStranger = new ReadCondition { Needed = 1, Stamps = { new SupportStamp { Node = 9 } } };
+        for (var factor = 1; factor <= 4; factor *= 2)
+        {
+            Assert.False(await _reads.VerifyAsync(_reads.Begin(Partition), ofStranger));
+            Assert.Equal(factor * ReadVerifier.CallsAfterFailure, CountUntilOffer());
+        }
     }
 
     [Fact]
     public async Task A_call_that_has_not_offered_to_confirm_verifies_nothing() => Assert.False(await _reads.VerifyAsync(default, OfOne));
+
+    int CountUntilOffer() => Enumerable.Range(1, int.MaxValue).First(_ => _reads.Begin(Partition).Number > 0);
 
     void IPingedNodes.Ping(string address, ulong number) => _pings.Add((address, number));
 

@@ -32,7 +32,7 @@ bool hasArrived, hadLeftAtArrival;
 
 /* A run uses either the leader's ping or a stamp, because they do not affect each other. */
 bool usesStamp;
-hidden byte index;
+hidden byte slot;
 byte named;        /* the stamp that the leader's ReadCondition names, however long ago it was derived */
 byte stamp;        /* the stamp that the caller relies on */
 
@@ -86,7 +86,7 @@ inline name() {
      named = (known > recorded -> known : recorded);
      /* Nothing else of the leader matters from now on, and forgetting it keeps the search small. */
      recorded = 0; known = 0; floor = 0; withdrawn = 0; lastPing = 0; inFlight = 0; supports[0] = 0; supports[1] = 0;
-     for (index : 1 .. MAX_PINGS) { pingKnown[index] = 0; responses[index].epoch = 0; responses[index].floor = 0; responses[index].withdrawn = 0 }
+     for (slot : 1 .. MAX_PINGS) { pingKnown[slot] = 0; responses[slot].epoch = 0; responses[slot].floor = 0; responses[slot].withdrawn = 0 }
   :: else
   fi
 }

@@ -380,7 +380,7 @@ sealed class CallDispatcher
         if (batch.Report.Read?.Stored is not null) call.Result = null;
         var replacement = outcome.Replacement?.Reply.Failure is { } failure ? CallResponse.Of(failure.Clone()) : outcome.Replacement;
         call.HasCommitted = replacement is null && call.Result is { Failure: null };
-        if (KeptReplies.MayKeep(call, batch, this)) (KeptReplies ??= new(this)).Keep(call, batch.Seen);
+        if (KeptReplies.MayKeep(call, batch, this)) (KeptReplies ??= new()).Keep(call, this);
         if (call.Segments is { } segments) Interleaving.Conclude(call, segments, replacement);
         else Replies.Send(call, replacement);
     }

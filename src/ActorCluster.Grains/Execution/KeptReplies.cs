@@ -14,7 +14,8 @@ namespace ActorCluster.Grains.Execution;
 /// Keeps the last reply of each pure getter, which answers an equal call without a turn. It runs in the mailbox.
 /// Invariant: a call gets a kept reply only if its turn would have started immediately, and would have returned the same bytes.
 /// </summary>
-sealed class KeptReplies(CallDispatcher calls) : BudgetedCache
+/// <remarks>The budget keeps this object for a while after its activation has ended, so it must not refer to that activation.</remarks>
+sealed class KeptReplies : BudgetedCache
 {
     /// <summary>The size of an entry, apart from its arguments and its reply.</summary>
     const int EntryBytes = 192;
@@ -31,9 +32,9 @@ sealed class KeptReplies(CallDispatcher calls) : BudgetedCache
         && batch.Seen == calls.Turns.Version
         && calls is { Commits.Log: LocalGrainLog, Turns.Grain.Filters.Count: 0 };
 
-    public void Keep(Invocation call, ulong version)
+    public void Keep(Invocation call, CallDispatcher calls)
     {
-        var (request, result) = (call.Request, call.Result!);
+        var (request, result, version) = (call.Request, call.Result!, calls.Turns.Version);
         var entries = _version == version ? _entries : [];
         var index = IndexOf(entries, request);
         var entry = new Entry(request.Handler, IsForHandler(request), request.Call!.Message, result.ReplyType, result.ReplyBytes);
@@ -47,13 +48,13 @@ sealed class KeptReplies(CallDispatcher calls) : BudgetedCache
     }
 
     /// <summary>Replies to a call, and returns false if it needs a turn. That includes every call whose confirmation would have to wait.</summary>
-    public bool TryAnswer(GrainRequest request, CallerProof proof, ReplyTarget caller)
+    public bool TryAnswer(GrainRequest request, CallerProof proof, ReplyTarget caller, CallDispatcher calls)
     {
         var entries = _entries;
         if (_version != calls.Turns.Version || IndexOf(entries, request) is not (>= 0 and var index)) return false;
 
         var entry = entries[index];
-        if (!entry.Arguments.Equals(request.Call!.Message) || !WouldStartNow(request) || IsObserved) return false;
+        if (!entry.Arguments.Equals(request.Call!.Message) || !WouldStartNow(request, calls) || IsObserved(calls)) return false;
 
         var log = (LocalGrainLog)calls.Commits.Log;
         var check = new VersionCheck(log, request, _version) { Proof = proof };
@@ -67,8 +68,9 @@ sealed class KeptReplies(CallDispatcher calls) : BudgetedCache
 
     public override void Release() => _entries = [];
 
-    /// <summary>Gets whether a developer would miss the turn, or may have changed its code.</summary>
-    bool IsObserved => GrainTracing.IsEnabled || calls.Services.CallLog.IsEnabled || Debugger.IsAttached || HotReload.Generation > 0;
+    /// <summary>Returns whether a developer would miss the turn, or may have changed its code.</summary>
+    static bool IsObserved(CallDispatcher calls) =>
+        GrainTracing.IsEnabled || calls.Services.CallLog.IsEnabled || Debugger.IsAttached || HotReload.Generation > 0;
 
     /// <summary>A calling handler gets its replies with other escapes.</summary>
     static bool IsForHandler(GrainRequest request) => request.Call!.Nested is not null;
@@ -80,7 +82,7 @@ sealed class KeptReplies(CallDispatcher calls) : BudgetedCache
         return -1;
     }
 
-    bool WouldStartNow(GrainRequest request) =>
+    static bool WouldStartNow(GrainRequest request, CallDispatcher calls) =>
         request is { Mode: CallMode.Read or CallMode.Turn, Call: { IsFirstOrdinaryAttempt: true, LateCalls.IsEmpty: true, OneWay: false } call }
         && calls.Retirement is null
         && calls.Scheduler.StartsAlone(call, request.Mode);

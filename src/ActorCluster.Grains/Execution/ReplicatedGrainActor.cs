@@ -289,7 +289,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             if (!caller.IsAwaited) Services.FaultLog.FailedUnobserved(Grain.Kind, Grain.Identity, message.Descriptor.FullName, rejection);
             caller.Answer(CallResponse.Of(rejection));
         }
-        else if (request is not null && (local is null || _calls.KeptReplies?.TryAnswer(request, local.Proof, caller) != true))
+        else if (request is not null && (local is null || _calls.KeptReplies?.TryAnswer(request, local.Proof, caller, _calls) != true))
         {
             _calls.Admit(NewCall(request, caller, local));
         }

@@ -23,6 +23,9 @@ sealed class ReadVerifier(IPingedNodes nodes, TimeProvider time)
     /// <summary>After a condition has failed, this many calls leave the confirmation to their leaders, which saves them a second request.</summary>
     public const int CallsAfterFailure = 2048;
 
+    /// <summary>That number doubles up to this one while no condition holds, as for a client that has no connection to a follower.</summary>
+    const ulong MaxCallsAfterFailure = 128 * CallsAfterFailure;
+
     /// <summary>A caller does not know which calls only read. It pings ahead for a partition that had a read within this many calls.</summary>
     const int RecentCalls = 1024;
 
@@ -35,6 +38,7 @@ sealed class ReadVerifier(IPingedNodes nodes, TimeProvider time)
 
     readonly HeardStamps _heard = new();
     readonly List<Waiter> _waiters = [];
+    ulong _suspension = CallsAfterFailure;
     ITimer? _timer;
 
     /// <summary>Begins a call that has been made. The result is the default value if the leader must confirm it.</summary>
@@ -60,9 +64,7 @@ sealed class ReadVerifier(IPingedNodes nodes, TimeProvider time)
             if (followers.Version != _heard.Version || !condition.Equals(followers.Condition))
                 (followers.Condition, followers.Version, followers.Addresses) = (condition, _heard.Version, _heard.AddressesOf(condition));
 
-            var holds = _heard.Holds(condition, ticket.Number);
-            if (holds == false) Suspend();
-            if (holds is not null) return new(holds.Value);
+            if (Decide(condition, ticket.Number) is { } holds) return new(holds);
 
             if (ticket.Pinged != followers.Addresses)
                 foreach (var address in followers.Addresses) nodes.Ping(address, Volatile.Read(ref _lastNumber));
@@ -84,24 +86,31 @@ sealed class ReadVerifier(IPingedNodes nodes, TimeProvider time)
 
     void EndWaits()
     {
-        var (kept, hasFailed) = (0, false);
+        var kept = 0;
         for (var i = 0; i < _waiters.Count; i++)
         {
             var waiter = _waiters[i];
-            var holds = _heard.Holds(waiter.Condition, waiter.Number);
-            if (holds is null) _waiters[kept++] = waiter;
-            else waiter.End(holds.Value);
-            hasFailed |= holds == false;
+            if (Decide(waiter.Condition, waiter.Number) is { } holds) waiter.End(holds);
+            else _waiters[kept++] = waiter;
         }
 
         _waiters.RemoveRange(kept, _waiters.Count - kept);
-        if (hasFailed) Suspend();
+    }
+
+    bool? Decide(ReadCondition condition, ulong read)
+    {
+        var holds = _heard.Holds(condition, read);
+        if (holds == true) _suspension = CallsAfterFailure;
+        // The calls that were already in flight at a failure say nothing new.
+        else if (holds == false && read >= _suspendedUntil) Suspend();
+        return holds;
     }
 
     void Suspend()
     {
         var number = Volatile.Read(ref _lastNumber);
-        if (number < Interlocked.Exchange(ref _suspendedUntil, number + CallsAfterFailure)) return;
+        Volatile.Write(ref _suspendedUntil, number + _suspension);
+        _suspension = Math.Min(2 * _suspension, MaxCallsAfterFailure);
 
         // The condition may name nodes whose addresses are not known.
         nodes.PingAll(number);

@@ -117,6 +117,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
         }
 
         read.Observe(ct);
+        read.Condition = null;
         if (_support is not { } support) Submit(read);
         else if (NeedsNoPing(read, support)) Continue(read, support);
         else confirmations.Confirm(this, read, support);
@@ -284,7 +285,6 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
     /// <summary>Returns whether a read needs no ping from this node, and sets its condition.</summary>
     bool NeedsNoPing(PendingRead read, LeaderSupport support)
     {
-        read.Condition = null;
         if (support.Needed == 0) return true;
         if (read.Proof == default) return false;
 
