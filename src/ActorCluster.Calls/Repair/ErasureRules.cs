@@ -32,6 +32,9 @@ static class ErasureRules
     /// <summary>Returns the <see cref="CommandReply.Subject"/> of a grain, which is also the target of the nested calls to it.</summary>
     public static ulong SubjectOf(string kind, string identity) => CallHashes.Combine(StableHash.Of(kind), StableHash.Of(identity));
 
+    /// <summary>Returns the kinds of an erasure, and the <see cref="TopicShards.HandlerOf"/> of its topics.</summary>
+    public static IEnumerable<string> NamesOf(EraseStep step) => step.Kinds.Concat(step.Topics.Select(TopicShards.HandlerOf));
+
     /// <param name="name">A kind, or the <see cref="TopicShards.HandlerOf"/> of a topic.</param>
     /// <param name="identity">The identity.</param>
     public static ByteString DigestOf(string name, string identity) =>

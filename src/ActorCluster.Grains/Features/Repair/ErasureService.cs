@@ -51,6 +51,7 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions 
                 CheckKinds(step, survey.Findings) ?? await CheckSpellingAsync(request, survey.Findings, deadline),
             _ => null,
         };
+        if (failure is null && step.Action == EraseAction.Begin) failure = await RecordTimeAsync(replica, request, deadline);
         if (failure is null && step.Action == EraseAction.Begin) audit($"begin {Describe(step)}");
         return failure is null ? new RepairReply { Findings = survey.Findings } : Fail(failure);
 
@@ -80,6 +81,9 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions 
     static string Describe(EraseStep step) =>
         $"erasure {step.Id} from {string.Join(", ", step.Kinds.Select(kind => $"kind '{kind}'").Concat(step.Topics.Select(t => $"topic '{t}'")))}";
 
+    static IEnumerable<ByteString> DigestsOf(RepairRequest request) =>
+        ErasureRules.NamesOf(request.Erase).Select(name => ErasureRules.DigestOf(name, request.Identity));
+
     static ErasedReplies RepliesOf(RepairRequest request) => new() { Identity = request.Identity, Kinds = { request.Erase.Kinds } };
 
     static async ValueTask<CommandReply> CommitAsync(PartitionReplica replica, RepairRequest request, EraseCommand erase, CancellationToken deadline)
@@ -105,7 +109,7 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions 
         if (scope.Contains(identity))
         {
             seal.Hash = StableHash.Of(identity);
-            seal.Digests.Add(step.Kinds.Concat(step.Topics.Select(TopicShards.HandlerOf)).Select(name => ErasureRules.DigestOf(name, identity)));
+            seal.Digests.Add(DigestsOf(request));
         }
 
         var reply = await CommitAsync(replica, request, new EraseCommand { Seal = seal }, deadline);
@@ -134,13 +138,21 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions 
     /// <summary>The deletion fences an activation. Ending it also stops its timers, and erases a grain that lives only in memory.</summary>
     async ValueTask<Failure?> DeleteAsync(PartitionReplica replica, RepairRequest request, EraseFindings found, CancellationToken deadline)
     {
-        // A running call that the deletion fenced would be retried, so the calls end first.
-        if (await DeactivateAsync(request, deadline) is { } late) return late;
+        // A running call that the deletion fenced would be retried, so the calls end first. That makes their transactions run again.
+        if ((await RecordTimeAsync(replica, request, deadline) ?? await DeactivateAsync(request, deadline)) is { } failure) return failure;
 
         // A transaction may be about to create a grain, and its lock then rejects the command.
         var command = new EraseCommand { Kinds = { request.Erase.Kinds } };
         var mayHaveData = found.Kinds.Count > 0 || replica.Part<GrainStatePart>().Locks.HasAny;
         return mayHaveData ? (await CommitAsync(replica, request, command, deadline)).Failure ?? await DeactivateAsync(request, deadline) : null;
+    }
+
+    /// <summary>From this entry on, no transaction that has already begun can call the grains.</summary>
+    async ValueTask<Failure?> RecordTimeAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
+    {
+        var ticks = node.Time.GetUtcNow().UtcTicks;
+        var times = DigestsOf(request).Select(digest => new ErasureTime { Digest = digest, Ticks = ticks });
+        return (await CommitAsync(replica, request, new EraseCommand { Times = { times } }, deadline)).Failure;
     }
 
     async ValueTask<Failure?> DeactivateAsync(RepairRequest request, CancellationToken deadline)

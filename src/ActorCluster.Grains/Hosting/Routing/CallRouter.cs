@@ -50,6 +50,15 @@ sealed class CallRouter(
         if (admission.IsRejected) return Fail(admission.Failure);
         if (CheckSession(attempt, admission.Replica) is { } expired) return Fail(expired);
 
+        // An abort must still reach an activation, which may hold its attempt.
+        if (ErasureFence.MayApply(request.Call, admission.Replica)
+            && !(request.Call.Transaction.Abort && directory.Find(request.Kind, request.Identity, admission.Term) is not null))
+        {
+            if (await ErasureFence.CheckAsync(request, admission.Replica, attempt.Deadline) is { } erased) return Fail(erased);
+            admission = Admit(request);
+            if (admission.IsRejected) return Fail(admission.Failure);
+        }
+
         // An in-memory grain has no commit that would reveal a deposed leader.
         if (attempt.Calls is { ConfirmsFirst: true })
         {

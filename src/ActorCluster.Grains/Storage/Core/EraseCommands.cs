@@ -25,6 +25,7 @@ static class EraseCommands
             store.Outbox.Replace(pending, ErasureRules.OrphanOf(pending.Message));
         foreach (var text in command.DeadLetters)
             if (DeadLetterId.TryParse(text, out var id)) store.Letters.Remove(id);
+        foreach (var time in command.Times) store.ErasureTimes.Set(time);
         if (command.Seal is { } seal) store.Erasures.Add(seal, context);
         return null;
 

@@ -26,7 +26,7 @@ static class GrainChunks
         if (rows.TryGet(GrainRows.Held, out _)) yield return new GrainStates { EffectsHeld = true }.ToByteString();
         if (SurvivorFenceRow.Read(rows) is { Fences.Count: > 0 } fences) yield return new GrainStates { Fences = fences }.ToByteString();
         if (KeptVersions.Read(rows) is { KeptVersions.Count: > 0 } kept) yield return kept.ToByteString();
-        foreach (var erasures in ErasureLog.Chunks(rows)) yield return erasures.ToByteString();
+        foreach (var erasures in ErasureLog.Chunks(rows).Concat(ErasureTimes.Chunks(rows))) yield return erasures.ToByteString();
         foreach (var index in IndexSnapshots.Chunks(rows)) yield return index;
         var chunk = new GrainStates();
         var bytes = 0;
@@ -90,6 +90,7 @@ static class GrainChunks
             SurvivorFenceRow.Unite(both, rows);
             KeptVersions.Unite(both, rows);
             ErasureLog.Unite(both, rows);
+            ErasureTimes.Unite(both, rows);
             indexes.AddRange(IndexRows.ReadIndexes(rows));
             outbox.TakeIn(new OutboxView(rows), partition);
             letters.TakeIn(rows);

@@ -45,7 +45,7 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
         if (states.EffectsHeld) rows.Add(GrainRows.Held, ByteString.Empty);
         if (states.Fences is { } fences) rows.Add(SurvivorFenceRow.Key, fences.ToByteString());
         if (states.KeptVersions.Count > 0) rows.Add(KeptVersions.Key, chunk);
-        foreach (var row in ErasureLog.RowsOf(states)) rows.Add(row.Key, row.Value);
+        foreach (var row in ErasureLog.RowsOf(states).Concat(states.ErasureTimes.Select(ErasureTimes.RowOf))) rows.Add(row.Key, row.Value);
         if (states.LastDeadLetter > 0) _letters.LastNumber = states.LastDeadLetter;
         else if (states.DeadLetters.Count > 0) throw Bad("a chunk of dead letters lacks the number of the last one");
         else if (states.Channel != _channel)

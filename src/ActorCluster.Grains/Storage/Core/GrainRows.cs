@@ -16,7 +16,8 @@ static class GrainRows
     const byte Channels = 4;
     public const byte DeadLetters = 7;
 
-    // 9 and 10 belong to CollectionKeys, 11 to 13 to IndexRows, 14 to SurvivorFenceRow, 15 to KeptVersions, and 16 and 17 to ErasureLog.
+    // 9 and 10 belong to CollectionKeys, 11 to 13 to IndexRows, 14 to SurvivorFenceRow, 15 to KeptVersions, 16 and 17 to ErasureLog,
+    // and 18 to ErasureTimes.
 
     /// <summary>The size of the length prefix. The value of a grain's row is the length of the metadata, the metadata, and then the state.</summary>
     const int LengthBytes = 4;

@@ -62,6 +62,9 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
     /// <summary>Gets the grains that transactions have locked. Other threads may read only whether there are any.</summary>
     internal GrainLocks Locks => _store.Locks;
 
+    /// <summary>Gets the times of the erasures. Other threads may read only the last one.</summary>
+    internal ErasureTimes ErasureTimes => _store.ErasureTimes;
+
     internal SurvivorFences SurvivorFences => SurvivorFenceRow.Read(_store.Rows);
 
     /// <summary>Gets the rules for transactions, whose decisions the partition's tables store.</summary>

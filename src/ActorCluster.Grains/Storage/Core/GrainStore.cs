@@ -26,6 +26,8 @@ sealed class GrainStore(IRowStore rows)
 
     public ErasureLog Erasures { get; } = new(rows);
 
+    public ErasureTimes ErasureTimes { get; } = new(rows);
+
     /// <summary>Returns the rows with all current locks, for a snapshot or a split.</summary>
     public IRowStore WithLocks()
     {

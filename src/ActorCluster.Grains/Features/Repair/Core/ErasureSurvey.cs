@@ -12,7 +12,7 @@ sealed class ErasureSurvey(IRowView rows, HashRange range, string identity, Eras
     /// <summary>The most that one step handles of messages, of dead letters and of subscriptions. The next pass finds the rest.</summary>
     const int MaxItems = 10_000;
 
-    readonly HashSet<string> _names = [.. step.Kinds, .. step.Topics.Select(TopicShards.HandlerOf)];
+    readonly HashSet<string> _names = [.. ErasureRules.NamesOf(step)];
 
     public EraseFindings Findings { get; } = new();
 
