@@ -104,14 +104,30 @@ sealed class Eraser(
         }
     }
 
-    /// <summary>The keys of a topic have no type, so only its events show that they were published with a <see cref="Guid"/>.</summary>
+    /// <summary>
+    /// The keys of a topic have no type, so only its events show that they were published with a <see cref="Guid"/> or an integer. Unlike two
+    /// spellings of a <see cref="Guid"/>, 017 and 17 can be two customers, so an identity that has or had data of its own is accepted.
+    /// </summary>
     async Task CheckSpellingAsync(CancellationToken ct)
     {
-        if (_step.Topics.Count == 0 || GrainKeys.IntendedGuid(request.Identity) is not { } intended) return;
-        var other = new Eraser(caller, partitions, exceptionOf, new() { Identity = intended, Topics = { _step.Topics }, DryRun = true }, origin);
-        if (!await other.EraseEventsAsync(await other.FindShardsAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false)) return;
-        throw exceptionOf(Failures.NotExecuted(
-            ErrorCode.InvalidArgument, $"the topics have events under another spelling of this Guid; erase '{Printable.Of(intended)}' first"));
+        if (_step.Topics.Count == 0 || GrainKeys.IntendedKey(request.Identity) is not { } intended) return;
+        if (!await HasEventsAsync(intended, ct).ConfigureAwait(false)) return;
+        if (GrainKeys.IntendedGuid(request.Identity) is not null)
+            throw Rejection($"the topics have events under another spelling of this Guid; erase '{Printable.Of(intended)}' first");
+        var found = await SendToOwnerAsync(EraseAction.Survey, ct).ConfigureAwait(false);
+        if (found.Kinds.Count > 0 || _step.Topics.Select(TopicShards.HandlerOf).All(found.ErasedBefore.Contains)) return;
+        if (await HasEventsAsync(request.Identity, ct).ConfigureAwait(false)) return;
+        throw Rejection(
+            $"the topics have no events with this key, but have some with '{Printable.Of(intended)}'; "
+                + "erase that identity if the key is an integer, or omit the topics");
+
+        Exception Rejection(string message) => exceptionOf(Failures.NotExecuted(ErrorCode.InvalidArgument, message));
+    }
+
+    async Task<bool> HasEventsAsync(string key, CancellationToken ct)
+    {
+        var search = new Eraser(caller, partitions, exceptionOf, new() { Identity = key, Topics = { _step.Topics }, DryRun = true }, origin);
+        return await search.EraseEventsAsync(await search.FindShardsAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false);
     }
 
     async Task<EraseFindings> CheckAsync(CancellationToken ct)

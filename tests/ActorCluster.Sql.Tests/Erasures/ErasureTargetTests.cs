@@ -26,11 +26,7 @@ public sealed class ErasureTargetTests
             (new() { Identity = $"{Key}", Kinds = { "person" }, Topics = { "purchases" } }, $"{Key:N}"),
             (new() { Identity = "042", Kinds = { "tenant" } }, "42"),
         ];
-        foreach (var (request, intended) in mistakes)
-        {
-            var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Repair.EraseAsync(request, Soon));
-            Assert.Contains($"'{intended}'", rejected.Message, StringComparison.Ordinal);
-        }
+        foreach (var (request, intended) in mistakes) await ExpectRejectionAsync(client, request, intended);
 
         var receipt = await client.Repair.EraseAsync(new() { Identity = $"{Key:N}", Kinds = { "patron" }, Topics = { "purchases" } }, Soon);
         Assert.Equal(("patron", 1u), (Assert.Single(receipt.Kinds), receipt.Events));
@@ -41,6 +37,59 @@ public sealed class ErasureTargetTests
         Assert.Empty((await client.Repair.EraseAsync(byText, Soon)).Kinds);
     }
 
+    [Fact]
+    public async Task Another_spelling_of_an_integer_key_of_a_topic_is_rejected_unless_it_has_data_of_its_own()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, configure: options => options.Partitions = 2);
+        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        var orders = new KeyedTopic("orders") { Shards = 2 };
+        foreach (var key in new[] { "17", "17+eu", "0017" }) await client.PublishAsync(orders, key, new Purchase("text"), Soon);
+        await client.Person("00017").Write("text");
+        await client.Repair.EraseAsync(new() { Identity = "017", Kinds = { "person" } }, Soon);
+
+        await ExpectRejectionAsync(client, new() { Identity = "017", Topics = { "orders" } }, "17");
+        await ExpectRejectionAsync(client, new() { Identity = "017", Kinds = { "person" }, Topics = { "orders" }, DryRun = true }, "17");
+        await ExpectRejectionAsync(client, new() { Identity = "017+eu", Topics = { "orders" } }, "17+eu");
+
+        // Such a string can be the key of another customer, whose erasure can be run again.
+        foreach (var found in new[] { 1, 0 })
+        {
+            Assert.Equal(found, (int)(await client.Repair.EraseAsync(new() { Identity = "0017", Topics = { "orders" } }, Soon)).Events);
+            var receipt = await client.Repair.EraseAsync(new() { Identity = "00017", Kinds = { "person" }, Topics = { "orders" } }, Soon);
+            Assert.Equal(found, receipt.Kinds.Count);
+        }
+
+        Assert.Equal(1u, (await client.Repair.EraseAsync(new() { Identity = "17", Topics = { "orders" } }, Soon)).Events);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Without_the_code_of_a_kind_a_doubtful_spelling_needs_a_grain_or_an_earlier_erasure(bool isRemoved)
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1, isRemoved ? AddKinds : null, configure: options => options.Partitions = 2);
+        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using (isRemoved ? null : await AttachAsync(cluster))
+        {
+            await client.GetGrain<IPatron>(Key, "patron").Write("text");
+            await client.Person($"{Key}").Write("text");
+        }
+
+        if (isRemoved)
+        {
+            await cluster.Nodes[0].DisposeAsync();
+            cluster.Nodes[0] = await cluster.StartNodeAsync(0, _ => { });
+            await cluster.Nodes[0].Joined.WaitAsync(WaitTimeout);
+        }
+
+        await ExpectRejectionAsync(client, new() { Identity = $"{Key}", Kinds = { "person", "patron" } }, isRemoved ? "patron" : $"{Key:N}");
+        foreach (var found in new[] { 1, 0 })
+        {
+            Assert.Equal(found, (await client.Repair.EraseAsync(new() { Identity = $"{Key}", Kinds = { "person" } }, Soon)).Kinds.Count);
+            Assert.Equal(found, (await client.Repair.EraseAsync(new() { Identity = $"{Key:N}", Kinds = { "patron" } }, Soon)).Kinds.Count);
+        }
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -48,16 +97,7 @@ public sealed class ErasureTargetTests
     {
         await using var storage = await InProcessCluster.StartAsync(
             1, isOnApplicationNode ? null : AddKinds, configure: options => options.Partitions = 2);
-        var kinds = new GrainKinds();
-        AddKinds(kinds);
-        var options = new ActorClusterOptions { Storage = false, Name = "a1", Seeds = [storage.Addresses[0]], RequestTimeout = WaitTimeout };
-        await using var application = isOnApplicationNode ? new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds }) : null;
-        if (application is not null)
-        {
-            await application.StartAsync();
-            await application.Joined.WaitAsync(WaitTimeout);
-        }
-
+        await using var application = isOnApplicationNode ? await AttachAsync(storage) : null;
         await using var client = await ActorClusterClient.ConnectAsync(storage.Addresses, new() { RequestTimeout = WaitTimeout });
         var patron = client.GetGrain<IPatron>(Key, "patron");
         await patron.Write("earlier");
@@ -71,6 +111,23 @@ public sealed class ErasureTargetTests
         handler.SetResult();
         Assert.Equal(ErrorCode.Refused, (await Assert.ThrowsAnyAsync<RequestFailedException>(() => call)).Error);
         Assert.Equal(0ul, (await client.Repair.InspectAsync("patron", $"{Key:N}", Soon)).Version);
+    }
+
+    static async Task ExpectRejectionAsync(ActorClusterClient client, ErasureRequest request, string quoted)
+    {
+        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Repair.EraseAsync(request, Soon));
+        Assert.Contains($"'{quoted}'", rejected.Message, StringComparison.Ordinal);
+    }
+
+    static async Task<ClusterNode> AttachAsync(InProcessCluster storage)
+    {
+        var kinds = new GrainKinds();
+        AddKinds(kinds);
+        var options = new ActorClusterOptions { Storage = false, Name = "a1", Seeds = [storage.Addresses[0]], RequestTimeout = WaitTimeout };
+        var application = new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds });
+        await application.StartAsync();
+        await application.Joined.WaitAsync(WaitTimeout);
+        return application;
     }
 
     static void AddKinds(GrainKinds kinds) => kinds.Add<PersonGrain>("person").Add<PatronGrain>("patron").Add<TenantGrain>("tenant");

@@ -88,11 +88,14 @@ public static class GrainKeys
             ? intended
             : null;
 
-    /// <summary>Returns whether an identity is another spelling of a key of any type.</summary>
-    internal static bool MayBeMisspelled(string identity) =>
-        IntendedGuid(identity) is not null
-        || (long.TryParse(identity, CultureInfo.InvariantCulture, out var number) && ToIdentity(number, null) != identity)
-        || (long.TryParse(Split(identity, out var extension), CultureInfo.InvariantCulture, out number) && ToIdentity(number, extension) != identity);
+    /// <summary>Returns the identity of a key of any type, if an identity is another spelling of one, and otherwise null.</summary>
+    internal static string? IntendedKey(string identity) =>
+        IntendedGuid(identity) ?? IntendedInteger(identity, identity, null) ?? IntendedInteger(identity, Split(identity, out var rest), rest);
+
+    static string? IntendedInteger(string identity, ReadOnlySpan<char> key, string? extension) =>
+        long.TryParse(key, CultureInfo.InvariantCulture, out var number) && ToIdentity(number, extension) is var intended && intended != identity
+            ? intended
+            : null;
 
     static string Join(string key, string? extension) => string.IsNullOrEmpty(extension) ? key : $"{key}+{extension}";
 

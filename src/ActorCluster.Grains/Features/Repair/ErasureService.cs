@@ -47,8 +47,7 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions 
         {
             EraseAction.Withdraw when survey.Command.CalculateSize() > 0 => (await CommitAsync(replica, request, survey.Command, deadline)).Failure,
             EraseAction.Delete => await DeleteAsync(replica, request, survey.Findings, deadline),
-            EraseAction.Survey or EraseAction.Begin when scope.Contains(identity) =>
-                CheckKinds(step, survey.Findings) ?? await CheckSpellingAsync(request, survey.Findings, deadline),
+            EraseAction.Survey or EraseAction.Begin when scope.Contains(identity) => await CheckKindsAsync(request, survey.Findings, deadline),
             _ => null,
         };
         if (failure is null && step.Action == EraseAction.Begin) failure = await RecordTimeAsync(replica, request, deadline);
@@ -120,19 +119,26 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions 
 
     static RepairReply Fail(Failure failure) => new() { Failure = failure };
 
-    /// <summary>A misspelled kind must not yield a receipt. A kind that has been retired can still have data.</summary>
-    Failure? CheckKinds(EraseStep step, EraseFindings found) =>
-        step.Kinds.FirstOrDefault(kind => !hosts.IsKnown(kind) && !found.Kinds.Contains(kind)) is { } unknown
-            ? GrainInspector.UnknownKind(unknown)
-            : null;
-
-    /// <summary>Only a node with the kind's code knows the type of its key. A grain that is stored under another spelling can be erased.</summary>
-    async ValueTask<Failure?> CheckSpellingAsync(RepairRequest request, EraseFindings found, CancellationToken deadline)
+    /// <summary>
+    /// A misspelled kind or key must not yield a receipt. A stored grain or an earlier erasure proves both, also if the kind has been retired.
+    /// </summary>
+    async ValueTask<Failure?> CheckKindsAsync(RepairRequest request, EraseFindings found, CancellationToken deadline)
     {
-        if (!GrainKeys.MayBeMisspelled(request.Identity)) return null;
-        var checks = await Task.WhenAll(request.Erase.Kinds.Except(found.Kinds).Select(kind =>
-            conversions.ConvertAsync(kind, StoredGrain.New, replacement: null, deadline, identity: request.Identity).AsTask()));
-        return checks.Select(check => check.Failure).FirstOrDefault(failure => failure is { Code: not ErrorCode.UnknownKind });
+        var unproven = request.Erase.Kinds.Except(found.Kinds).Except(found.ErasedBefore).ToList();
+        if (unproven.Find(kind => !hosts.IsKnown(kind)) is { } unknown) return GrainInspector.UnknownKind(unknown);
+        if (GrainKeys.IntendedKey(request.Identity) is not { } intended) return null;
+        var failures = await Task.WhenAll(unproven.Where(kind => !hosts.OptionsOf(kind).IsWorker).Select(CheckSpellingAsync));
+        return Array.Find(failures, failure => failure is not null);
+
+        // Only a node with the kind's code knows the type of its key.
+        async Task<Failure?> CheckSpellingAsync(string kind)
+        {
+            var (_, failure) = await conversions.ConvertAsync(kind, StoredGrain.New, replacement: null, deadline, identity: request.Identity);
+            return failure?.Code is not (ErrorCode.UnknownKind or ErrorCode.NotAMember) ? failure : Failures.NotExecuted(
+                ErrorCode.UnknownKind,
+                $"no available node has kind '{kind}' to check whether its key is written as '{Printable.Of(intended)}'; "
+                    + "erase that identity if the key is a Guid or an integer, or start a node that has the kind");
+        }
     }
 
     /// <summary>The deletion fences an activation. Ending it also stops its timers, and erases a grain that lives only in memory.</summary>

@@ -21,7 +21,12 @@ sealed class ErasureSurvey(IRowView rows, HashRange range, string identity, Eras
 
     public ErasureSurvey Run()
     {
-        if (range.Contains(identity)) Findings.Kinds.Add(step.Kinds.Where(kind => rows.TryGet(GrainRows.Of(KeyOf(kind)), out _)));
+        if (range.Contains(identity))
+        {
+            Findings.Kinds.Add(step.Kinds.Where(kind => rows.TryGet(GrainRows.Of(KeyOf(kind)), out _)));
+            Findings.ErasedBefore.Add(ErasureRules.NamesOf(step).Where(name => ErasureTimes.Find(rows, name, identity) is not null));
+        }
+
         foreach (var pending in new OutboxView(rows).Messages) Examine(pending);
         if (step.Action is EraseAction.Begin or EraseAction.Delete) return this;
         var letters = DeadLetterQueue.Read(rows, HashRange.All).Where(letter => ErasureRules.IsOf(letter, IsErased));
