@@ -95,6 +95,30 @@ public sealed class RollbackTests : IDisposable
         Assert.Equal("9", await wallet.Read());
     }
 
+    [Fact]
+    public async Task The_dry_run_of_an_import_reports_what_the_import_does()
+    {
+        await using var cluster = new Deployments(_archive.FullName, hasApplicationNodes: false);
+        await DeployCentsAsync(cluster, cents => new() { Euros = cents.Cents / 100 });
+        await cluster.Grain(Kind, 0).Write(1);
+        using var export = new MemoryStream();
+        await cluster.Client.Transfer.ExportAsync(Kind, export, ct: Soon);
+        Assert.Equal(ActorCtl.Done, (await cluster.MigrateAsync(Kind, "--to", "0")).Code);
+
+        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => ImportAsync(isDryRun: false));
+        Assert.Contains("is stored in state version 0", rejected.Message, StringComparison.Ordinal);
+        Assert.Equal(rejected.Message, (await Assert.ThrowsAnyAsync<RequestFailedException>(() => ImportAsync(isDryRun: true))).Message);
+
+        Assert.Equal(ActorCtl.Done, (await cluster.MigrateAsync(Kind)).Code);
+        Assert.Equal((1, 1), ((await ImportAsync(isDryRun: true)).Replaced, (await ImportAsync(isDryRun: false)).Replaced));
+
+        Task<GrainImportResult> ImportAsync(bool isDryRun)
+        {
+            export.Position = 0;
+            return cluster.Client.Transfer.ImportAsync(Kind, export, new() { Existing = ExistingGrains.Replace, DryRun = isDryRun }, Soon);
+        }
+    }
+
     static Task DeployCentsAsync(Deployments cluster, Func<WalletInCents, WalletInEuros>? revert) => cluster.DeployAsync(kinds => kinds
         .Add<EditedGrain<WalletInCents>>(Kind, new GrainKindOptions().MigrateFrom(0, euros => new() { Cents = 100 * euros.Euros }, revert)));
 }

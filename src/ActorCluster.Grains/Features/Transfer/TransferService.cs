@@ -127,7 +127,10 @@ sealed class TransferService(
             await replica.ReadAsync(batch.Grains[0].Identity, m => (m.Part<GrainStatePart>().CaptureRows(), m.Place.Range), deadline);
         if (failure is not null) return Fail(failure);
         using (rows)
+        {
+            if (replica.Part<GrainStatePart>().CheckImport(kind, batch) is { } rejected) return Fail(rejected);
             return await InBackgroundAsync(() => new TransferReply { Verdicts = { batch.Grains.Select(VerdictOf) } });
+        }
 
         ImportVerdict VerdictOf(TransferGrain grain) => grain.Verdict is { Status: ImportStatus.Rejected } invalid ? invalid : new ImportVerdict
         {

@@ -300,16 +300,21 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
         return new CommandReply { Found = _store.Locks.All.Any(locked => locked.Turn.Kind == kind && locked.Turn.StateVersion > kept) };
     }
 
+    /// <summary>Returns why a whole batch is rejected, or null. An import and its dry run share this check. Any thread may call it.</summary>
+    internal Failure? CheckImport(string kind, ImportBatch batch)
+    {
+        if (KeptVersionOf(kind) is not { } kept || batch.Grains.All(grain => grain.StateVersion <= kept)) return null;
+        var message = $"kind '{kind}' is stored in state version {kept}; to import a later one, run 'actorctl grain migrate' first";
+        return Failures.NotExecuted(ErrorCode.InvalidArgument, message);
+    }
+
     CommandReply ApplyImport(GrainCommand command, in ApplyContext context)
     {
-        if (KeptVersionOf(command.Kind) is { } kept && ImportBatch.Parser.ParseFrom(command.Imported).Grains.Any(grain => grain.StateVersion > kept))
-        {
-            var message = $"kind '{command.Kind}' is stored in state version {kept}; to import a later one, run 'actorctl grain migrate' first";
-            return new CommandReply { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, message) };
-        }
-
+        if (KeptVersionOf(command.Kind) is not null && CheckImport(command.Kind, ImportBatch.Parser.ParseFrom(command.Imported)) is { } rejected)
+            return new CommandReply { Failure = rejected };
         foreach (var grain in _store.Locks.HasAny ? ImportBatch.Parser.ParseFrom(command.Imported).Grains : [])
             if (_store.Locks.Check(KeyOf(command.Kind, grain.Identity)) is { } locked) return new CommandReply { Failure = locked };
+        if (command.Kind == GrainTopics.Kind) TopicExpiry.NoteImport();
         var import = new ImportApplier(_store, _range, command, context);
         var reply = import.Apply();
         Publish();
