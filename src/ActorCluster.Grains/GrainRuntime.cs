@@ -6,6 +6,7 @@ using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Features.Applications;
 using ActorCluster.Grains.Features.DeadLetters;
 using ActorCluster.Grains.Features.Deployments;
+using ActorCluster.Grains.Features.Expiry;
 using ActorCluster.Grains.Features.Indexes;
 using ActorCluster.Grains.Features.Statistics;
 using ActorCluster.Grains.Features.Transfer;
@@ -50,6 +51,7 @@ sealed partial class GrainRuntime
     PID? _partitionHost;
     CutService? _cuts;
     CrashFile? _crashes;
+    EarlierTopics? _earlierTopics;
 
     /// <param name="self">This node's uid.</param>
     /// <param name="nodeName">The human-readable name of this node.</param>
@@ -212,6 +214,7 @@ sealed partial class GrainRuntime
             Attaches = attaches,
         };
         _features = new GrainFeatures(system, node, _kinds, Grains, Lookup, environment);
+        if (attaches is null) _earlierTopics = new EarlierTopics(node, Hosts, environment.Deliveries);
         GrainMetrics.Watch(this, _features.DeadLetters.LocalSummary, _features.Hosting.Topics);
         Statistics = new StatisticsReporter(node, Hosts, _features.Hosting.Statistics, _keyspace.History!);
 
@@ -273,6 +276,7 @@ sealed partial class GrainRuntime
         _cuts?.Dispose();
         GrainMetrics.Forget(this);
         ApplicationMetrics.Forget(Deployment);
+        if (_earlierTopics is { } topics) await topics.DisposeAsync();
         await Features.StopAsync();
         _crashes?.Dispose();
         if (_partitionHost is { } host) await system.Root.StopAsync(host);

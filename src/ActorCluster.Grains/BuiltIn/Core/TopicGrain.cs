@@ -100,11 +100,12 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
         return new TopicPublished { Position = State.LastPosition, Subscribers = Count };
     }
 
+    /// <summary>This also sets the first reminder of a topic from release 0.7.0.</summary>
     void Trim()
     {
         _history.OnReminder();
         var nowMs = (ulong)Now.ToUnixTimeMilliseconds();
-        if (State.ExpiryMs == 0 || State.ExpiryMs > nowMs) return;
+        if (State.ExpiryMs > nowMs || Scope.Level() < Capabilities.Erasures) return;
         RemoveSentUntil(nowMs - RetentionMs);
         State.ExpiryMs = 0;
         ScheduleExpiry();

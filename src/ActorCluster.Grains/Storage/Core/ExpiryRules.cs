@@ -50,6 +50,7 @@ static class ExpiryRules
         var reply = new CommandReply();
         foreach (var identity in command.Used) grains.SetIdleSince(kind, identity, 0);
         if (grains.AreEffectsHeld) return reply; // A restore is still writing the grains.
+        if (command.TopicsExpire) grains.TopicExpiry.Set();
         foreach (var identity in command.Idle)
             if (CanBeMarked(grains.Find(kind, identity))) grains.SetIdleSince(kind, identity, context.TimeMs);
         foreach (var identity in command.Expired)

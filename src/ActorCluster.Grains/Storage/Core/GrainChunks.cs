@@ -27,6 +27,7 @@ static class GrainChunks
         if (SurvivorFenceRow.Read(rows) is { Fences.Count: > 0 } fences) yield return new GrainStates { Fences = fences }.ToByteString();
         if (KeptVersions.Read(rows) is { KeptVersions.Count: > 0 } kept) yield return kept.ToByteString();
         foreach (var erasures in ErasureLog.Chunks(rows).Concat(ErasureTimes.Chunks(rows))) yield return erasures.ToByteString();
+        if (rows.TryGet(TopicExpiryMark.Key, out _)) yield return new GrainStates { TopicsExpire = true }.ToByteString();
         foreach (var index in IndexSnapshots.Chunks(rows)) yield return index;
         var chunk = new GrainStates();
         var bytes = 0;

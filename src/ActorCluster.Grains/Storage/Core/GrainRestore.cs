@@ -43,6 +43,7 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
         _indexes.Add(states);
         foreach (var grain in states.Collections) Add(grain);
         if (states.EffectsHeld) rows.Add(GrainRows.Held, ByteString.Empty);
+        if (states.TopicsExpire) rows.Add(TopicExpiryMark.Key, ByteString.Empty);
         if (states.Fences is { } fences) rows.Add(SurvivorFenceRow.Key, fences.ToByteString());
         if (states.KeptVersions.Count > 0) rows.Add(KeptVersions.Key, chunk);
         foreach (var row in ErasureLog.RowsOf(states).Concat(states.ErasureTimes.Select(ErasureTimes.RowOf))) rows.Add(row.Key, row.Value);

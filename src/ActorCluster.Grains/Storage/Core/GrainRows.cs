@@ -17,7 +17,7 @@ static class GrainRows
     public const byte DeadLetters = 7;
 
     // 9 and 10 belong to CollectionKeys, 11 to 13 to IndexRows, 14 to SurvivorFenceRow, 15 to KeptVersions, 16 and 17 to ErasureLog,
-    // and 18 to ErasureTimes.
+    // 18 to ErasureTimes, and 19 to TopicExpiryMark.
 
     /// <summary>The size of the length prefix. The value of a grain's row is the length of the metadata, the metadata, and then the state.</summary>
     const int LengthBytes = 4;

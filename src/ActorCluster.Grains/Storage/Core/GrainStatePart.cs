@@ -65,6 +65,8 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
     /// <summary>Gets the times of the erasures. Other threads may read only the last one.</summary>
     internal ErasureTimes ErasureTimes => _store.ErasureTimes;
 
+    internal TopicExpiryMark TopicExpiry => _store.TopicExpiry;
+
     internal SurvivorFences SurvivorFences => SurvivorFenceRow.Read(_store.Rows);
 
     /// <summary>Gets the rules for transactions, whose decisions the partition's tables store.</summary>
@@ -352,6 +354,7 @@ sealed class GrainStatePart : IPartitionPart, IArchivedPart
         var backup = new BackupChunk(states, range, context.Index);
         if (states.HasEffectsHeld) HoldEffects(states.EffectsHeld);
         var earliest = backup.WriteGrains(_store);
+        if (states.Grains.Any(grain => grain.Kind == GrainTopics.Kind)) TopicExpiry.NoteImport();
         if (!states.KeepsChanges)
             foreach (var locked in states.Locks) locked.Turn.ChangedBy = ByteString.Empty;
         Transactions.Import(states.Locks, range, context);

@@ -28,6 +28,8 @@ sealed class GrainStore(IRowStore rows)
 
     public ErasureTimes ErasureTimes { get; } = new(rows);
 
+    public TopicExpiryMark TopicExpiry { get; } = new(rows);
+
     /// <summary>Returns the rows with all current locks, for a snapshot or a split.</summary>
     public IRowStore WithLocks()
     {
