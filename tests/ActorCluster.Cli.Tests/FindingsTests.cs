@@ -22,6 +22,28 @@ public class FindingsTests
     }
 
     [Fact]
+    public void A_warning_of_several_nodes_is_reported_once_with_the_figures_that_differ()
+    {
+        NodeReport[] nodes =
+        [
+            Warned("n1", "backup_behind", "the backup is 61 s behind"), Warned("n2", "backup_behind", "the backup is 62 s behind"),
+            Warned("n3", "backup_behind", "the backup is 61 s behind"),
+            Warned("n4", "log_long", "the log has 9 segments"), Warned("n5", "log_long", "the log has 9 segments"),
+        ];
+
+        var found = ClusterFindings.Of(new Members { Formed = true }, new Partitions(), nodes);
+
+        // The remedy for a long log has the address of its node.
+        Assert.Equal(["n1, n3", "n4", "n5"], found.Select(finding => finding.About));
+        Assert.Equal("the backup is 61 s behind; also on n2 (62)", found[0].What);
+
+        static NodeReport Warned(string name, string condition, string text) => new(new() { Name = name, Address = $"{name}:4050" })
+        {
+            Vitals = new() { Warnings = { new NodeWarning { Node = name, Condition = condition, Text = text } } },
+        };
+    }
+
+    [Fact]
     public void A_healthy_cluster_yields_one_finding()
     {
         var finding = Assert.Single(ClusterFindings.Of(MembersOf(), PartitionsOf(1, 2), [Report("n1")]));

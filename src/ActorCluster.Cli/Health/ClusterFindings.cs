@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Grains;
@@ -8,7 +9,7 @@ using UpgradeGate = ActorCluster.Membership.UpgradeGate;
 namespace ActorCluster.Cli.Health;
 
 /// <summary>Assesses a cluster's health and suggests remedies for its problems. The functions are pure.</summary>
-static class ClusterFindings
+static partial class ClusterFindings
 {
     /// <summary>The maximum number of items that are listed, because a cluster may have thousands of partitions.</summary>
     const int MostNamed = 8;
@@ -110,7 +111,29 @@ static class ClusterFindings
         from warning in node.Vitals?.Warnings ?? []
         where warning.Condition is not (ReplicasLost or UpgradeGate.Condition) // The cluster has these findings.
         where !(warning.Condition is "impaired" or "disk_full" && node.Member.Fitness is { IsRecovering: false }) // The member has this finding.
-        select new Finding(node.Member.Name, warning.Text, RemedyOf(warning.Condition, node.Member.Address));
+        let finding = new Finding(node.Member.Name, warning.Text, RemedyOf(warning.Condition, node.Member.Address))
+        group finding by (warning.Condition, Figures().Replace(finding.What, "#"), finding.Remedy) into alike
+        select Merge([.. alike]);
+
+    /// <summary>Reports a warning of several nodes once. Each node measures at its own time, so the figures that differ follow its name.</summary>
+    static Finding Merge(Finding[] alike)
+    {
+        var (first, same) = (alike[0], alike.ToLookup(finding => finding.What == alike[0].What));
+        var others = string.Join(", ", same[false].Select(other => $"{other.About} ({string.Join(", ", DifferencesOf(other))})"));
+        return first with
+        {
+            About = string.Join(", ", same[true].Select(finding => finding.About)),
+            What = others.Length == 0 ? first.What : $"{first.What}; also on {others}",
+        };
+
+        IEnumerable<string> DifferencesOf(Finding other) =>
+            Figures().Matches(other.What).Zip(Figures().Matches(first.What))
+                .Where(pair => pair.First.Value != pair.Second.Value).Select(pair => pair.First.Value);
+    }
+
+    /// <summary>Matches a number that is not a part of a name, such as n2.</summary>
+    [GeneratedRegex(@"(?<![\w-])\d+(?:[.,]\d+)*")]
+    private static partial Regex Figures();
 
     /// <summary>Finds problems in a delivery summary. Deliveries that are being retried after a recent failure are not a problem yet.</summary>
     public static IEnumerable<Finding> Of(DeliverySummary summary)
