@@ -63,6 +63,7 @@ backup:
   folder: ""      # the folder in that volume; by default, the release's name. A cluster that replaces a lost one needs a new folder.
   url: ""         # for example, s3://bucket/shop
   credentialsSecretName: ""   # a Secret with variables such as AWS_ACCESS_KEY_ID; not needed with a workload identity
+  keySecretName: ""           # a Secret whose key "backup.key" encrypts the backup (docs/guides/encrypt-backups.md); it needs a new folder or url
 
 serviceAccount:
   name: ""          # an existing account; by default, the chart creates one

@@ -29,6 +29,9 @@
 {{- else if .Values.backup.url }}
 - { name: ActorCluster__BackupTo, value: {{ quote .Values.backup.url }} }
 {{- end }}
+{{- if .Values.backup.keySecretName }}
+- { name: ActorCluster__BackupKey, value: /backup-key/backup.key }
+{{- end }}
 {{- include "actorcluster.userVariables" .Values }}
 {{- end }}
 

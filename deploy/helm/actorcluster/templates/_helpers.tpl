@@ -67,3 +67,8 @@ tolerations: {{ toJson .Values.tolerations }}
 - { name: cluster-secret, secret: { secretName: {{ quote . }}, defaultMode: 0440, items: [{ key: secret, path: secret }] } }
 {{- end }}
 {{- end }}
+
+{{/* Only the storage nodes and the mirror get the key of the backup. They need an fsGroup too. */}}
+{{- define "actorcluster.backupKeyVolume" -}}
+- { name: backup-key, secret: { secretName: {{ quote . }}, defaultMode: 0440, items: [{ key: backup.key, path: backup.key }] } }
+{{- end }}

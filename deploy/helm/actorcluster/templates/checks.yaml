@@ -45,6 +45,16 @@
 {{- if and $values.backup.folder (not $values.backup.claimName) }}
   {{- fail "backup.folder is set, but nothing would be backed up to it. Set backup.claimName." }}
 {{- end }}
+{{- if $values.backup.keySecretName }}
+  {{- if not (or $values.backup.claimName $values.backup.url) }}
+    {{- fail "backup.keySecretName is set, but nothing would be encrypted with it. Set backup.claimName or backup.url." }}
+  {{- end }}
+  {{- range $name, $_ := $values.settings }}
+    {{- if eq (lower $name) "backupkey" }}
+      {{- fail (printf "settings.%s would replace the key of backup.keySecretName. Remove one of them." $name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- if regexMatch "^[^/]*//[^/]*@|[?&]sig=" $values.backup.url }}
   {{- fail "backup.url contains credentials, which every reader of the pod would see. Use backup.credentialsSecretName or a workload identity." }}
 {{- end }}

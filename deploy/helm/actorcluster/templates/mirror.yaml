@@ -38,7 +38,11 @@ spec:
       serviceAccountName: {{ $mirror.serviceAccountName | default (include "actorcluster.serviceAccount" .) | quote }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $backup.keySecretName }}
+      securityContext: { runAsNonRoot: true, fsGroup: 1654 }   # the group that can read both the backup and its key
+      {{- else }}
       securityContext: { runAsNonRoot: true, supplementalGroups: [1654] }   # the group with which the nodes write the backup
+      {{- end }}
       {{- include "actorcluster.placement" . | nindent 6 }}
       containers:
         - name: mirror
@@ -52,6 +56,9 @@ spec:
             {{- include "actorcluster.items" $mirror.args | indent 12 }}
           env:
             - { name: ACTORCTL_MIRROR_TO, valueFrom: { secretKeyRef: { name: {{ quote $mirror.databaseSecretName }}, key: url } } }
+            {{- if $backup.keySecretName }}
+            - { name: ACTORCTL_BACKUP_KEY, value: /backup-key/backup.key }
+            {{- end }}
             {{- with $mirror.env }}
             {{- include "actorcluster.items" . | indent 12 }}
             {{- end }}
@@ -70,10 +77,16 @@ spec:
             {{- if $backup.claimName }}
             - { name: backups, mountPath: /backups, readOnly: true }
             {{- end }}
+            {{- if $backup.keySecretName }}
+            - { name: backup-key, mountPath: /backup-key, readOnly: true }
+            {{- end }}
             {{- include "actorcluster.items" $mirror.volumeMounts | indent 12 }}
       volumes:
         {{- with $backup.claimName }}
         - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }}, readOnly: true } }
+        {{- end }}
+        {{- with $backup.keySecretName }}
+        {{- include "actorcluster.backupKeyVolume" . | nindent 8 }}
         {{- end }}
         {{- include "actorcluster.items" $mirror.volumes | indent 8 }}
 {{- $alerts := $mirror.alerts | default dict }}

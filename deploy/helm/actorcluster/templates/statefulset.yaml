@@ -66,6 +66,9 @@ spec:
             {{- if .Values.backup.claimName }}
             - { name: backups, mountPath: /backups }
             {{- end }}
+            {{- if .Values.backup.keySecretName }}
+            - { name: backup-key, mountPath: /backup-key, readOnly: true }
+            {{- end }}
             {{- include "actorcluster.secretMounts" . | indent 12 }}
             {{- include "actorcluster.items" .Values.volumeMounts | indent 12 }}
       volumes:
@@ -74,6 +77,9 @@ spec:
         {{- end }}
         {{- if .Values.zones.kubectlImage }}
         {{- include "actorcluster.zoneVolumes" . | nindent 8 }}
+        {{- end }}
+        {{- with .Values.backup.keySecretName }}
+        {{- include "actorcluster.backupKeyVolume" . | nindent 8 }}
         {{- end }}
         {{- include "actorcluster.secretVolumes" . | indent 8 }}
         {{- include "actorcluster.items" .Values.volumes | indent 8 }}

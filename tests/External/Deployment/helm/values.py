@@ -46,6 +46,8 @@ ADDED = {
     "tokens.secretName=,insecure=true": 'ActorCluster__Insecure, value: "true"',
     "tls.http=true": 'ActorCluster__HttpTls, value: "on"',
     f"{NODES},tokens.required=true": "items: [{ key: application.token, path: token }]",
+    "backup.url=s3://bucket,backup.keySecretName=key": "ActorCluster__BackupKey, value: /backup-key/backup.key",
+    f"{MIRROR},backup.claimName=backups,backup.keySecretName=key": "ACTORCTL_BACKUP_KEY, value: /backup-key/backup.key",
     f"{MIRROR},backup.url=s3://bucket,mirror.podLabels.identity=reports": '"identity":"reports"',
     f"{MIRROR},backup.url=s3://bucket,mirror.env[0].name=AWS_REGION,mirror.env[0].value=eu-west-1": '"name":"AWS_REGION"',
 }
@@ -73,6 +75,8 @@ REJECTED = {
     f"{OWN},podMonitor.enabled=true": "podMonitor gives Prometheus",
     "backup.url=s3://bucket,backup.claimName=backups": "one backup location",
     "backup.credentialsSecretName=aws": "Set backup.url",
+    "backup.keySecretName=key": "nothing would be encrypted",
+    "backup.url=s3://bucket,backup.keySecretName=key,settings.backupKey=/mine/key": "settings.backupKey would replace",
     "backup.folder=shop": "Set backup.claimName",
     "backup.url=s3://key:secret@bucket": "contains credentials",
     "serviceAccount.name=mine,serviceAccount.annotations.role=backups": "Annotate the existing account",
