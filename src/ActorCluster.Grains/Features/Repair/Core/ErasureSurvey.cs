@@ -12,7 +12,7 @@ sealed class ErasureSurvey(IRowView rows, HashRange range, string identity, Eras
     /// <summary>The most that one step handles of messages, of dead letters and of subscriptions. The next pass finds the rest.</summary>
     const int MaxItems = 10_000;
 
-    readonly HashSet<string> _names = [.. step.Kinds, .. step.Topics.Select(TopicShards.HandlerOf)];
+    readonly HashSet<string> _names = [.. ErasureRules.NamesOf(step)];
 
     public EraseFindings Findings { get; } = new();
 
@@ -21,7 +21,12 @@ sealed class ErasureSurvey(IRowView rows, HashRange range, string identity, Eras
 
     public ErasureSurvey Run()
     {
-        if (range.Contains(identity)) Findings.Kinds.Add(step.Kinds.Where(kind => rows.TryGet(GrainRows.Of(KeyOf(kind)), out _)));
+        if (range.Contains(identity))
+        {
+            Findings.Kinds.Add(step.Kinds.Where(kind => rows.TryGet(GrainRows.Of(KeyOf(kind)), out _)));
+            Findings.ErasedBefore.Add(ErasureRules.NamesOf(step).Where(name => ErasureTimes.Find(rows, name, identity) is not null));
+        }
+
         foreach (var pending in new OutboxView(rows).Messages) Examine(pending);
         if (step.Action is EraseAction.Begin or EraseAction.Delete) return this;
         var letters = DeadLetterQueue.Read(rows, HashRange.All).Where(letter => ErasureRules.IsOf(letter, IsErased));
