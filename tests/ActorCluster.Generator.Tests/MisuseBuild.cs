@@ -20,7 +20,7 @@ static class MisuseBuild
         DiagnosticAnalyzer[] analyzers =
         [
             new DiscardedCallAnalyzer(), new IneffectiveAttributeAnalyzer(), new LostChangeAnalyzer(), new OldCopyAnalyzer(), new WorkflowAnalyzer(),
-            new UnstableCallAnalyzer(), new EscapingDelegateAnalyzer(), new TimeoutCatchAnalyzer(),
+            new UnstableCallAnalyzer(), new EscapingDelegateAnalyzer(), new TimeoutCatchAnalyzer(), new ReadOnlyStreamAnalyzer(),
         ];
         var analyzed = await compiled.WithAnalyzers([.. analyzers]).GetAllDiagnosticsAsync();
         Assert.DoesNotContain(analyzed, found => found.Severity == DiagnosticSeverity.Error && found.Id.StartsWith("CS", StringComparison.Ordinal));

@@ -94,6 +94,12 @@ static class MisuseRules
     /// <summary>A service can also call back while the turn that uses it is still running.</summary>
     public static readonly DiagnosticDescriptor CallbackOfService = CallbackWithoutTurn.AsWarning();
 
+    /// <summary>The code is correct, so this must not fail a build that treats warnings as errors.</summary>
+    public static readonly DiagnosticDescriptor StreamOnlyReads = new(
+        "ACTOR081", "A stream that only reads lacks [ReadOnly]",
+        "{0} appears to change nothing, but without [ReadOnly] each item costs a call. With the attribute, one call returns up to 256 items.",
+        "ActorCluster", DiagnosticSeverity.Info, isEnabledByDefault: true);
+
     public static DiagnosticDescriptor Error(string id, string title, string text, params string[] tags) =>
         new(id, title, text, "ActorCluster", DiagnosticSeverity.Error, isEnabledByDefault: true, customTags: tags);
 
