@@ -84,6 +84,7 @@ command.Add(MirrorCommand.Make(place));
 command.Add(DashboardCommand.Make(place));
 command.Add(StatisticsCommand.Make(place));
 command.Add(DoorsCommand.Make(place));
+command.Add(ActorCluster.Benchmarks.TestNodes.TestNodesCommand.Make(place));
 command.Add(SimulatedNode.Make());
 command.Add(OrleansSilo.Make());
 

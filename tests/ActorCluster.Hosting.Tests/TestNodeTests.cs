@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 using TallyApp;
 
 namespace ActorCluster.Hosting.Tests;
@@ -23,6 +24,19 @@ public sealed class TestNodeTests
             Assert.Equal(1, await app.Tally("a").Add());
             Assert.Equal("1", await app.CreateClient().GetStringAsync("/tallies/a"));
         })));
+
+    [Fact]
+    public async Task A_node_starts_and_stops_without_waiting_for_its_clock()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddKeyedSingleton<TimeProvider>("ActorCluster", new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
+        builder.Services.UseTestNode().AddActorCluster(_ => { });
+        using var host = builder.Build();
+
+        await host.StartAsync().WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System);
+        Assert.DoesNotContain(host.Services.GetRequiredService<ClusterNode>().Partitions().Partitions_, partition => partition.Leader == 0);
+        await host.StopAsync().WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System);
+    }
 
     [Fact]
     public async Task Grains_get_the_services_that_the_test_replaces()

@@ -143,7 +143,13 @@ sealed class CoordinatorDriver(
         _contact = CoordinatorPolicy.Contact(table.Committed, table.Snapshot, inContact);
         if (_machine!.Formed is null)
         {
-            Propose(context, new CoordinatorCommand { Form = _cluster }, null);
+            // The first members are not Up before the next decision, so it follows immediately.
+            Propose(context, new CoordinatorCommand { Form = _cluster }, (_, failure) =>
+            {
+                if (failure is not null) return;
+                _nextDecision = 0;
+                context.Send(context.Self, Membership.Tick.Instance);
+            });
             return;
         }
 

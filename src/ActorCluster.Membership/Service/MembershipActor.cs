@@ -44,6 +44,7 @@ sealed partial class MembershipActor : IActor
     FormingNode _forming;
     NodeInfo _self;
     ITimer? _timer;
+    EventStreamSubscription<object>? _elections;
     PID? _probe;
     MembershipSnapshot? _published;
     NodeLoad? _load;
@@ -83,7 +84,7 @@ sealed partial class MembershipActor : IActor
         switch (context.Message)
         {
             case Started: Start(context); break;
-            case Stopping or Restarting: _timer?.Dispose(); return;
+            case Stopping or Restarting: _timer?.Dispose(); _elections?.Unsubscribe(); return;
             case Tick: OnTick(context); break;
             case GossipMessage gossip when WellFormed.Is(gossip): OnGossip(context, gossip); break;
             case FormingMessage forming when WellFormed.Is(forming) && MayRespondTo(forming):
@@ -125,6 +126,13 @@ sealed partial class MembershipActor : IActor
         SpeakOfSelf();
         _service.Directory.Learn(_self);
 
+        // A new coordinator leader has decisions to make, such as the first view, so it does not wait for the next tick.
+        var (pid, probe, root) = (context.Self, _probe, context.System.Root);
+        _elections = context.System.EventStream.Subscribe<GroupLeadershipChanged>(changed =>
+        {
+            if (changed.Group == GroupId.Coordinator && changed.LeaderReady) root.Send(pid, Tick.Instance);
+        });
+
         var settings = new FormingSettings
         {
             Expect = (uint)_options.Expect,
@@ -140,7 +148,6 @@ sealed partial class MembershipActor : IActor
         if (_store.ClusterId.Length > 0) _coordinator.Resume(context);
 
         // Both actors share one timer, because waking up costs an idle node more than the work that follows.
-        var (pid, probe, root) = (context.Self, _probe, context.System.Root);
         _timer = _clock.Time.CreateTimer(
             _ =>
             {
@@ -148,6 +155,9 @@ sealed partial class MembershipActor : IActor
                 if (_quiet.TakesTick()) root.Send(pid, Tick.Instance);
             },
             null, TimeSpan.Zero, TickEvery);
+
+        // The node's timers are coalesced, so even the first callback can be a whole period late.
+        root.Send(pid, Tick.Instance);
     }
 
     void SpeakOfSelf()

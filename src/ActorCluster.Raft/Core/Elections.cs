@@ -52,6 +52,12 @@ sealed class Elections(
         if (roleState.Leader.IsNone && roleState.Role is RaftRole.Follower or RaftRole.PreCandidate) CampaignIfFree();
     }
 
+    /// <summary>Starts an election if this replica's own vote wins it. The timeout only protects other leaders, and there can be none.</summary>
+    public void StandIfAlone()
+    {
+        if (membership.Members.SelfIsQuorum) StandFirst();
+    }
+
     /// <summary>Starts an election at the leader's request, as part of a leadership transfer.</summary>
     public void TakeOver()
     {

@@ -360,6 +360,9 @@ sealed class RaftNode
     /// <summary>Starts an election as if the election timeout had expired. Intended for a group that has never had a leader.</summary>
     public void StandFirst() => _elections.StandFirst();
 
+    /// <inheritdoc cref="Elections.StandIfAlone"/>
+    public void StandIfAlone() => _elections.StandIfAlone();
+
     /// <summary>
     /// Hints that the connection to the leader broke and an immediate reconnect was refused. The replica ends leader stickiness and starts a pre-vote
     /// when its turn comes, so that replicas that detect the loss at the same time do not split the vote. Followers that are still connected keep

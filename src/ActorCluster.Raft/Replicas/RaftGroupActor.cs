@@ -184,7 +184,7 @@ sealed class RaftGroupActor : IActor
             case NoteLeftOut leftOut: _core.NoteLeftOut(leftOut.Index); _status.Update(); break;
 
             // Startup and shutdown.
-            case Started: _flush.Post(); break;
+            case Started: _core.StandIfAlone(); _flush.Post(); break;
             case ReleaseReplica request: BeginLettingGo(request); break;
             case WorkFailed failed: throw new IOException(TextOf(failed), failed.Error);
             case HostFailed failed: End(failed.Reason); break;

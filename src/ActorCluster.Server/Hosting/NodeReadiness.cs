@@ -11,10 +11,17 @@ static class NodeReadiness
         await node.Joined.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (node.Joined.IsCompletedSuccessfully && !node.IsStopping)
         {
-            if (node.IsApplication || node.Partitions().Partitions_.All(partition => partition.Leader != 0)) return true;
-            await Task.Delay(PollInterval, time, ct).ConfigureAwait(false);
+            if (node.IsApplication || FindLeaderless(node) is not { } waiting) return true;
+
+            // The second check finds a leader that was elected before the subscription. The poll notices a stop, and a leader on another node.
+            var heard = node.Keyspace.HearAsync(waiting);
+            if (FindLeaderless(node) != waiting) continue;
+            await heard.WaitAsync(PollInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
         }
 
         return false;
     }
+
+    static uint? FindLeaderless(ClusterNode node) => node.Partitions().Partitions_.LastOrDefault(info => info.Leader == 0)?.Partition.Id;
 }

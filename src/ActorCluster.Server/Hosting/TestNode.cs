@@ -28,10 +28,6 @@ sealed class TestNode(IServiceProvider services) : IPostConfigureOptions<ActorCl
         options.Http = options.DynamoDb = options.LegacyKeyValueApi = options.LegacyRaftApi = options.LegacyTableApi = null;
         options.OnStop = StopMeaning.Restart;
         options.StopDelay = TimeSpan.Zero;
-
-        // Startup waits for two elections in a row, and a sole voter cannot lose one.
-        options.HeartbeatTicks = 1;
-        options.ElectionTicksMin = 3;
     }
 
     public async Task StartedAsync(CancellationToken cancellationToken)

@@ -51,6 +51,15 @@ public sealed class RaftHostTests
     }
 
     [Fact]
+    public async Task A_sole_voter_becomes_the_leader_without_a_tick()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, new RaftOptions { Tick = TimeSpan.FromMinutes(5) });
+        var replica = cluster.Nodes.Single().Replica;
+
+        await Wait.UntilAsync(() => replica.Status.LeaderReady, () => $"{replica.Status}");
+    }
+
+    [Fact]
     public async Task A_group_of_one_commits_and_keeps_what_it_committed_over_a_restart()
     {
         await using var cluster = new TestCluster(1);
