@@ -36,10 +36,20 @@ interface ILeaders
 /// <summary>A partition and its hash range. Both bounds are inclusive.</summary>
 readonly record struct PartitionRange(uint Partition, ulong FirstHash, ulong LastHash)
 {
+    /// <summary>Gets the node that a request for the leader would have gone to when the range was listed, or null. It is only a hint.</summary>
+    public string? Leader { get; init; }
+
     /// <summary>Computes the ranges of partitions from their first hashes, which must be in order.</summary>
-    public static IReadOnlyList<PartitionRange> Of(IReadOnlyList<(uint Partition, ulong FirstHash)> partitions) =>
-        [
-            .. partitions.Select(
-                (p, i) => new PartitionRange(p.Partition, p.FirstHash, i + 1 < partitions.Count ? partitions[i + 1].FirstHash - 1 : ulong.MaxValue)),
-        ];
+    public static IReadOnlyList<PartitionRange> Of(int count, Func<int, (uint Partition, ulong FirstHash)> at, ILeaders leaders)
+    {
+        var ranges = new PartitionRange[count];
+        for (var i = 0; i < count; i++)
+        {
+            var (partition, first) = at(i);
+            var last = i + 1 < count ? at(i + 1).FirstHash - 1 : ulong.MaxValue;
+            ranges[i] = new(partition, first, last) { Leader = leaders.Whom(partition, isRead: false, attempt: 0) };
+        }
+
+        return ranges;
+    }
 }

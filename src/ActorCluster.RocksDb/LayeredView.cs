@@ -34,6 +34,9 @@ class LayeredView : IRowView
         GC.KeepAlive(this);
     }
 
+    public bool HasAny(byte[] from, byte[] to) =>
+        _layers is { Files: null, InMemory: [var only] } ? only.Written.HasAny(from, to) : Read(from, to).Any();
+
     public Footprint Estimate(byte[] from, byte[]? to)
     {
         var memory = _layers.InMemory.Sum(layer => MemoryRowStore.Estimate(layer.Written, from, to));

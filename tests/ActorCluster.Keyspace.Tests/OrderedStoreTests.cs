@@ -62,6 +62,9 @@ public class OrderedStoreTests
                 {
                     Same(expected.Where(e => string.CompareOrdinal(e.Key, key) >= 0), view.From(key));
                     Same(expected.Where(e => string.CompareOrdinal(e.Key, key) < 0).Reverse(), view.Below(key));
+                    foreach (var to in (string[])[key, key + "0", key + "5", "l"])
+                        Assert.Equal(view.From(key + "!").Take(1).Any(e => string.CompareOrdinal(e.Key, to) < 0), view.HasAny(key + "!", to));
+                    Assert.Equal(view.TryGet(key, out _), view.HasAny(key, key + "!"));
                 }
             }
         }).MustHold();

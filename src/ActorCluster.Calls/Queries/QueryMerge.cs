@@ -10,26 +10,50 @@ static class QueryMerge
     static readonly Comparer<ByteString> Descending = Comparer<ByteString>.Create(static (a, b) => b.Span.SequenceCompareTo(a.Span));
 
     /// <summary>
-    /// Adds grains to a page that is not full. Invariant: no grain is added beyond the first position at which a partition stopped, because that
-    /// partition may have more results before it.
+    /// Merges replies from one index, up to the grain that reaches a limit or whose state is deferred. Invariant: no grain is taken from beyond the
+    /// first position at which a reply stopped, because its partitions may have more results before that grain.
     /// </summary>
-    /// <returns>The position to resume after, or null if nothing follows, and whether the page is full.</returns>
-    public static (ByteString? After, bool IsFull) Fill(List<FoundGrain> page, GrainQuerySpec query, IReadOnlyList<GrainQueryReply> replies)
+    public static GrainQueryReply Combine(IReadOnlyList<GrainQueryReply> replies, bool descending, long maxGrains, long maxBytes)
     {
-        var order = query.Descending ? Descending : Ascending;
+        var order = descending ? Descending : Ascending;
         var frontier = replies.Select(reply => reply.StoppedAt).Where(position => !position.IsEmpty).Min(order);
-        var (bytes, isFull) = (page.Sum(grain => grain.CalculateSize()), false);
+        var merged = new GrainQueryReply { Index = replies[0].Index, StoppedAt = frontier ?? ByteString.Empty };
+        foreach (var reply in replies) (merged.Examined, merged.KnowsKind) = (merged.Examined + reply.Examined, merged.KnowsKind || reply.KnowsKind);
         foreach (var grain in replies.SelectMany(reply => reply.Grains).OrderBy(grain => grain.Position, order))
         {
             if (frontier is not null && order.Compare(grain.Position, frontier) > 0) break;
-            if (isFull) return (page[^1].Position, true);
-            page.Add(grain);
-            bytes += grain.CalculateSize();
-            isFull = page.Count == query.Limit || bytes >= QueryRules.MaxPageBytes;
+            if (merged.Grains is [.., var last] && (merged.Grains.Count == maxGrains || maxBytes <= 0 || last.IsDeferred))
+            {
+                merged.StoppedAt = last.Position;
+                break;
+            }
+
+            merged.Grains.Add(grain);
+            maxBytes -= grain.CalculateSize();
         }
 
-        return (frontier, isFull);
+        return merged;
     }
+
+    /// <summary>Merges the replies to a request into at most one page, and defers the last state if it exceeds an allowance.</summary>
+    public static GrainQueryReply Fit(IReadOnlyList<GrainQueryReply> replies, GrainQueryRequest request, long allowance)
+    {
+        var merged = Combine(replies, request.Query.Descending, request.PageLimit, Math.Min(allowance, QueryRules.MaxPageBytes));
+        if (merged.Grains is [.., { State.IsEmpty: false } last] && SizeOf(merged.Grains) > allowance)
+            merged.Grains[^1] = new(last) { State = ByteString.Empty, IsDeferred = true };
+        return merged;
+    }
+
+    public static long SizeOf(IEnumerable<FoundGrain> grains) => grains.Sum(grain => (long)grain.CalculateSize());
+
+    /// <summary>Returns a position that directly precedes one of a grain. A position ends with an identity, which never has the byte 0xff.</summary>
+    public static ByteString Before(ByteString position, bool descending) => UnsafeByteOperations.UnsafeWrap(position.Span switch
+    {
+        var all when descending => [.. all, 0],
+        [.. var start, 0] => [.. start],
+        [.. var start, var last] => [.. start, (byte)(last - 1), 0xff],
+        [] => Array.Empty<byte>(),
+    });
 
     public static GrainIndexProgress[] ProgressOf(IReadOnlyList<GrainQueryReply> replies) =>
     [

@@ -6,8 +6,8 @@ using static ActorCluster.Protocol.Grains.GrainQuerySpec.Types;
 namespace ActorCluster.Calls.Queries;
 
 /// <summary>
-/// Executes one page of a query in rounds of partition requests. A round that meets a split or a merge is retried with the new partition map, and
-/// any other failure of a partition fails the page, so results are never partial.
+/// Executes one page of a query in rounds of requests. A round that meets a split or a merge is retried with the new partition map, and any other
+/// failure of a partition fails the page, so results are never partial.
 /// </summary>
 sealed class QueryRunner(PartitionCaller caller, GrainQuerySpec query, Func<Failure, Exception> exceptionOf, CancellationToken deadline)
 {
@@ -19,8 +19,6 @@ sealed class QueryRunner(PartitionCaller caller, GrainQuerySpec query, Func<Fail
 
     /// <summary>The number of partitions that count concurrently. Each one can add a position to the continuation token.</summary>
     const int CountingPartitions = 4;
-
-    const int MinReplyBytes = 16 * 1024;
 
     /// <summary>A partition counts its grains to report the progress of a build, which takes longer than other attempts.</summary>
     static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(30);
@@ -47,39 +45,59 @@ sealed class QueryRunner(PartitionCaller caller, GrainQuerySpec query, Func<Fail
         await ReadMapAsync().ConfigureAwait(false);
         if (query.Operation == Operation.List) return await ListAsync(slices[0]).ConfigureAwait(false);
         if (query.Operation == Operation.Count) return await CountAsync(slices).ConfigureAwait(false);
-        return new() { Indexes = QueryMerge.ProgressOf(Succeeded(await RoundAsync(slices).ConfigureAwait(false))) };
+        var replies = await RoundAsync(() => CallEachAsync(Divide(slices))).ConfigureAwait(false);
+        return new() { Indexes = QueryMerge.ProgressOf(Succeeded(replies)) };
     }
 
     async Task<GrainQueryResult> ListAsync(GrainQuerySlice slice)
     {
         using var memory = caller.Reads is { } share ? new MemoryReservation(share) : null;
-        var estimate = QueryRules.MaxPageBytes + (query.StateForm == StateForm.Omitted ? 0L : (long)_partitions.Count * Limits.MaxValueBytes);
-        if (memory is not null && await memory.WaitAsync(estimate, deadline).ConfigureAwait(false) is { } busy) throw exceptionOf(busy);
+        if (memory is not null && await memory.WaitAsync(BytesToReserve(), deadline).ConfigureAwait(false) is { } busy) throw exceptionOf(busy);
 
         var result = new GrainQueryResult();
-        for (var round = 0; round < MaxRounds && result.Examined < MaxExaminedToRefill; round++)
+        var (page, room) = (result.Grains, (long)QueryRules.MaxPageBytes);
+        for (var round = 0; round < MaxRounds && result.Examined < MaxExaminedToRefill && page.Count < query.Limit && room > 0; round++)
         {
-            var replies = await ReadOneIndexAsync(slice).ConfigureAwait(false);
-            result.Examined += replies.Sum(reply => (long)reply.Examined);
-            var (after, isFull) = QueryMerge.Fill(result.Grains, query, replies);
-            if (after is null) return result;
-            slice = new(slice) { Index = replies[0].Index, After = after };
-            if (isFull) break;
+            var merged = QueryMerge.Combine(await ReadOneIndexAsync(slice).ConfigureAwait(false), query.Descending, query.Limit - page.Count, room);
+            slice = new(slice) { Index = merged.Index, After = merged.StoppedAt };
+            result.Examined += (long)merged.Examined;
+            page.AddRange(merged.Grains.Where(grain => !grain.IsDeferred));
+            if (merged.Grains is [.., { IsDeferred: true } deferred]) page.AddRange(await FetchAsync(deferred, slice).ConfigureAwait(false));
+            if (merged.StoppedAt.IsEmpty) return result;
+            room = QueryRules.MaxPageBytes - QueryMerge.SizeOf(page);
         }
 
         result.Next = QueryCursor.Write(query, [slice]);
         return result;
     }
 
+    /// <summary>A list of states holds its page, the replies of one round, and one deferred state.</summary>
+    long BytesToReserve() => QueryRules.MaxPageBytes + (query.StateForm == StateForm.Omitted
+        ? 0
+        : _partitions.Sum(range => QueryRequests.AllowanceOf(range.FirstHash, range.LastHash)) + Limits.MaxValueBytes);
+
+    /// <summary>Reads a grain with its state. The result is empty if the grain has since stopped matching, or has moved in the index.</summary>
+    async Task<IEnumerable<FoundGrain>> FetchAsync(FoundGrain deferred, GrainQuerySlice slice)
+    {
+        var (hash, start) = (StableHash.Of(deferred.Identity), QueryMerge.Before(deferred.Position, query.Descending));
+        var replies = await RoundAsync(async () =>
+        {
+            var (partition, part) = Divide([new(slice) { After = start }]).First(part => part.Slice.LastHash >= hash);
+            var request = new GrainQueryRequest { Partition = partition, Slice = part, Query = new(query) { Limit = 1 }, MaxBytes = 1 };
+            return [await CallAsync(request).ConfigureAwait(false)];
+        }).ConfigureAwait(false);
+        return Succeeded(replies)[0].Grains.Where(grain => grain.Position == deferred.Position);
+    }
+
     /// <summary>Positions compare only within one index, but partitions choose different indexes while only some have built a new one.</summary>
     async Task<GrainQueryReply[]> ReadOneIndexAsync(GrainQuerySlice slice)
     {
-        var replies = Succeeded(await RoundAsync([slice]).ConfigureAwait(false));
+        var replies = Succeeded(await RoundAsync(() => CallNodesAsync(slice)).ConfigureAwait(false));
         var chosen = replies.Select(reply => reply.Index).Distinct().ToList();
         if (chosen.Count == 1) return replies;
         foreach (var index in chosen)
         {
-            replies = await RoundAsync([new(slice) { Index = index }]).ConfigureAwait(false);
+            replies = await RoundAsync(() => CallNodesAsync(new(slice) { Index = index })).ConfigureAwait(false);
             if (replies.All(reply => reply.Failure is null)) break;
         }
 
@@ -91,26 +109,27 @@ sealed class QueryRunner(PartitionCaller caller, GrainQuerySpec query, Func<Fail
         var result = new GrainQueryResult();
         for (var rounds = 0; rounds < MaxRounds && slices.Count > 0;)
         {
-            var replies = Succeeded(await RoundAsync(slices, CountingPartitions).ConfigureAwait(false));
+            var replies = Succeeded(await RoundAsync(() => CallEachAsync(Divide(slices).Take(CountingPartitions))).ConfigureAwait(false));
             result.Count += replies.Sum(reply => (long)reply.Count);
             var counted = Divide(slices)
                 .Zip(replies, (part, reply) => new GrainQuerySlice(part.Slice) { Index = reply.Index, After = reply.StoppedAt }).ToList();
             var last = counted[^1].LastHash;
             counted.RemoveAll(slice => slice.After.IsEmpty);
             if (counted.Count > 0) rounds++;
-            slices = [.. counted, .. slices.Where(slice => slice.LastHash > last).Select(slice => Within(slice, last + 1, ulong.MaxValue))];
+            var later = slices.Where(slice => slice.LastHash > last).Select(slice => QueryRequests.Within(slice, last + 1, ulong.MaxValue));
+            slices = [.. counted, .. later];
         }
 
         result.Next = QueryCursor.Write(query, slices);
         return result;
     }
 
-    /// <returns>One reply for each of the first parts that <see cref="Divide"/> now returns.</returns>
-    async Task<GrainQueryReply[]> RoundAsync(List<GrainQuerySlice> slices, int maxParts = int.MaxValue)
+    /// <summary>Sends requests, and sends them again for the new partition map if any of them meets a split or a merge.</summary>
+    async Task<GrainQueryReply[]> RoundAsync(Func<Task<GrainQueryReply[]>> send)
     {
         while (true)
         {
-            var replies = await Task.WhenAll(Divide(slices).Take(maxParts).Select(CallAsync)).ConfigureAwait(false);
+            var replies = await send().ConfigureAwait(false);
             _isKindKnown |= replies.Any(reply => reply.KnowsKind);
             if (deadline.IsCancellationRequested || replies.All(reply => reply.Failure?.Code != ErrorCode.WrongPartition)) return replies;
             await Task.Delay(KeyPages.Pause, caller.Time, CancellationToken.None).ConfigureAwait(false);
@@ -121,26 +140,40 @@ sealed class QueryRunner(PartitionCaller caller, GrainQuerySpec query, Func<Fail
     IEnumerable<(uint Partition, GrainQuerySlice Slice)> Divide(List<GrainQuerySlice> slices) =>
         from slice in slices
         from range in _partitions
-        where range.FirstHash <= slice.LastHash && range.LastHash >= slice.FirstHash
-        select (range.Partition, Within(slice, range.FirstHash, range.LastHash));
+        where QueryRequests.Overlap(slice, range)
+        select (range.Partition, QueryRequests.Within(slice, range.FirstHash, range.LastHash));
 
-    static GrainQuerySlice Within(GrainQuerySlice slice, ulong first, ulong last) =>
-        new(slice) { FirstHash = Math.Max(first, slice.FirstHash), LastHash = Math.Min(last, slice.LastHash) };
+    Task<GrainQueryReply[]> CallEachAsync(IEnumerable<(uint Partition, GrainQuerySlice Slice)> parts) =>
+        Task.WhenAll(parts.Select(part => CallAsync(QueryRequests.For(query, pageLimit: 0, part.Partition, part.Slice))));
 
-    async Task<GrainQueryReply> CallAsync((uint Partition, GrainQuerySlice Slice) part)
+    Task<GrainQueryReply[]> CallNodesAsync(GrainQuerySlice slice) => ListPartsAsync(QueryRequests.ByNode(query, slice, _partitions));
+
+    async Task<GrainQueryReply[]> ListPartsAsync(IEnumerable<GrainQueryRequest> requests) =>
+        [.. (await Task.WhenAll(requests.Select(ListPartAsync)).ConfigureAwait(false)).SelectMany(replies => replies)];
+
+    /// <summary>A partition that the reply leaves out gets a request of its own, which finds its leader or reports its failure.</summary>
+    async Task<GrainQueryReply[]> ListPartAsync(GrainQueryRequest request)
     {
-        // Hashing spreads grains evenly, so a partition rarely has much more than its share of a page.
-        var share = (double)(part.Slice.LastHash - part.Slice.FirstHash) / ulong.MaxValue;
-        var request = new GrainQueryRequest
+        var reply = await CallAsync(request).ConfigureAwait(false);
+        if (reply.Failure is not null) return [reply];
+        var included = reply.IncludesOthers;
+
+        // The allowance of the missing partitions passes to their own requests, so this reply must not keep it.
+        reply = QueryMerge.Fit([reply], request, QueryRequests.AllowanceOf(request, Includes));
+        var missing = Enumerable.Range(0, request.OtherPartitions.Count).Where(other => !Includes(other));
+        return [reply, .. await ListPartsAsync(missing.Select(other => QueryRequests.ForOther(request, other))).ConfigureAwait(false)];
+
+        bool Includes(int other) => other < included.Count && included[other];
+    }
+
+    async Task<GrainQueryReply> CallAsync(GrainQueryRequest request)
+    {
+        // A leader confirms the reads of all its partitions together, whereas a follower sends a message for each.
+        var effect = request.OtherPartitions.Count > 0 ? Effect.Harmless : Effect.None;
+        var call = new PartitionRequest("", effect, _ => new LinkMessage { GrainQueryRequest = request })
         {
-            Partition = part.Partition,
-            Slice = part.Slice,
-            Query = new(query) { Limit = Math.Min(query.Limit, (uint)(1.5 * share * query.Limit) + 4) },
-            MaxBytes = (uint)Math.Max(MinReplyBytes, share * QueryRules.MaxPageBytes),
-        };
-        var call = new PartitionRequest("", Effect.None, _ => new LinkMessage { GrainQueryRequest = request })
-        {
-            Partition = part.Partition,
+            Partition = request.Partition,
+            OnlyReads = true,
             AttemptTimeout = query.Operation == Operation.Indexes ? ProgressTimeout : null,
         };
         var (response, failure) = await caller.CallAsync(call, deadline).ConfigureAwait(false);

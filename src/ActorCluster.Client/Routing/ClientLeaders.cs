@@ -54,7 +54,7 @@ sealed class ClientLeaders : ILeaders
     public async ValueTask<(IReadOnlyList<PartitionRange> Partitions, Failure? Failure)> AllAsync(CancellationToken ct)
     {
         var (table, failure) = await TableAsync(ct);
-        return (table?.Ranges ?? [], failure);
+        return (table?.RangesWith(this) ?? [], failure);
     }
 
     async ValueTask<(PartitionTable? Table, Failure? Failure)> TableAsync(CancellationToken ct)

@@ -34,8 +34,8 @@ sealed class PartitionTable
 
     public int Count => _ids.Length;
 
-    /// <summary>All partitions, in hash order.</summary>
-    internal IReadOnlyList<PartitionRange> Ranges => PartitionRange.Of([.. _ids.Zip(_firstHashes)]);
+    /// <summary>Returns all partitions, in hash order.</summary>
+    internal IReadOnlyList<PartitionRange> RangesWith(ILeaders leaders) => PartitionRange.Of(Count, i => (_ids[i], _firstHashes[i]), leaders);
 
     /// <summary>
     /// Returns the partition that held an identity in the cluster's initial map. Only a table that was created from routes supports this.

@@ -134,9 +134,11 @@ sealed class KeyspaceState(NodeUid self) : ILeaders
     internal static Failure NoMap() =>
         Failures.NotExecuted(ErrorCode.NotAMember, "this node does not know the partition map yet: it has not joined a cluster");
 
-    public ValueTask<(IReadOnlyList<PartitionRange> Partitions, Failure? Failure)> AllAsync(CancellationToken ct) =>
-        ValueTask.FromResult<(IReadOnlyList<PartitionRange>, Failure?)>(
-            (PartitionRange.Of([.. _map?.Partitions.Select(p => (p.Id, p.FirstHash)) ?? []]), Unready()));
+    public ValueTask<(IReadOnlyList<PartitionRange> Partitions, Failure? Failure)> AllAsync(CancellationToken ct)
+    {
+        var all = _map?.Partitions ?? [];
+        return new((PartitionRange.Of(all.Count, i => (all[i].Id, all[i].FirstHash), this), Unready()));
+    }
 
     /// <summary>
     /// Returns the address to send a request to. A read goes to the local replica first, if there is one: that costs the leader only a confirmation,

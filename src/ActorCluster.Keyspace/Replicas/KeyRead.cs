@@ -14,8 +14,8 @@ abstract class KeyRead(PartitionReplica replica) : PendingRead
 
     bool _hasRun;
 
-    /// <summary>Gets the key, which the partition must still own.</summary>
-    public abstract string Key { get; }
+    /// <summary>Gets the key, which the partition must still own, or null if the read only captures the state.</summary>
+    public abstract string? Key { get; }
 
     /// <summary>Gets or sets the timestamp for the metrics, if any.</summary>
     public long? Began { get; set; }

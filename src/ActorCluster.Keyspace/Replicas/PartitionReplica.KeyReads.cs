@@ -21,7 +21,7 @@ sealed partial class PartitionReplica
     /// <summary>Starts a read, which may end before this method returns.</summary>
     internal void Read(KeyRead read, CancellationToken ct)
     {
-        Asked(read.Key);
+        if (read.Key is { } key) Asked(key);
         Interlocked.Increment(ref _requests);
         // The read counts as in flight until it ends, even if it is rejected here.
         if (Interlocked.Increment(ref _inFlight) > options.MaxInFlightPerPartition)

@@ -10,7 +10,10 @@ namespace ActorCluster.Engine.Tests.Queries;
 public sealed class QuerySimulationTests
 {
     static readonly int Seeds = Sweep.Seeds(usual: 4, large: 100, quick: 2);
-    static readonly Invoice[] All = [.. Enumerable.Range(0, 45).Select(Invoice.Of)];
+
+    /// <summary>One state is too large for the reply of a partition, so it is fetched separately.</summary>
+    static readonly Invoice[] All =
+        [.. Enumerable.Range(0, 44).Select(Invoice.Of), Invoice.Of(45) with { Labels = new() { ["text"] = new('x', 600_000) } }];
 
     [Fact]
     public void Pages_return_each_unchanged_grain_once_and_see_every_acknowledged_write() => GrainSimulation.Check(

@@ -13,12 +13,15 @@ using static ActorCluster.Protocol.Grains.GrainQuerySpec.Types;
 namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>
-/// Serves a partition's share of a query from a linearizable snapshot of any replica. The snapshot is read outside the replica's actor, so a query
-/// delays no write. The link has checked the caller's rights. This class is thread-safe.
+/// Serves the share of a query that some partitions have, each from a linearizable snapshot of any replica. A snapshot is read outside the replica's
+/// actor, so a query delays no write. The link has checked the caller's rights. This class is thread-safe.
 /// </summary>
 sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, DirectoryIndex directory, IGrainLocks locks, IndexService indexes)
 {
     const int MaxBatch = 512;
+
+    /// <summary>The number of partitions of one request that are read concurrently. Each can hold one state beyond its share of the bytes.</summary>
+    const int ConcurrentPartitions = 4;
 
     readonly RequestDispatcher _dispatcher = new(node.State, node.Deadlines);
 
@@ -49,39 +52,92 @@ sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, D
         _ when request.Slice.FirstHash > request.Slice.LastHash => QueryRules.Invalid("first_hash is greater than last_hash"),
         { MaxBytes: 0 or > QueryRules.MaxPageBytes } =>
             QueryRules.Invalid($"max_bytes is {request.MaxBytes}; expected 1 to {QueryRules.MaxPageBytes}"),
-        _ => QueryRules.Check(request.Query),
+        _ => QueryRules.Check(request.Query) ?? QueryRequests.CheckOthers(request),
     };
 
     async ValueTask<GrainQueryReply> ExecuteAsync(GrainQueryRequest request, TimeSpan timeLeft)
     {
         if (Check(request) is { } invalid) return Fail(invalid);
-        // Only the leader knows the activations.
-        var listsActive = ActiveGrainPage.IsRequested(request.Query);
-        var admission = _dispatcher.Admit(RequestTarget.OfId(request.Partition), anyReplica: !listsActive);
-        if (admission.IsRejected) return Fail(admission.Failure);
-        var (kind, hashes) = (request.Query.Kind, new HashRange(request.Slice.FirstHash, request.Slice.LastHash));
-        var deadline = _dispatcher.Deadline(node.Options.RequestTimeout, timeLeft);
-        // The partition's own log decides what it owns, because every map may be behind a split.
-        var (rows, failure) = await locks.ReadCommittedAsync(
-            admission.Replica, kind, hashes.Last,
-            machine => machine.Place.Range.Contains(hashes.First) ? machine.Part<GrainStatePart>().CaptureRows() : null, deadline);
-        if (rows is null)
-            return Fail(failure ?? Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {request.Partition} does not own the hashes {hashes}"));
 
-        using (rows)
+        // The reply must arrive in time even if one of the other partitions is slow.
+        var halfTime = _dispatcher.Deadline(node.Options.RequestTimeout / 2, timeLeft / 2);
+        var (reply, plan) = await ReadPartitionAsync(request, _dispatcher.Deadline(node.Options.RequestTimeout, timeLeft));
+        if (reply.Failure is not null || request.PageLimit == 0) return reply;
+        var allowance = QueryRequests.AllowanceOf(request, static _ => true);
+        reply = QueryMerge.Fit([reply], request, allowance);
+        return request.OtherPartitions.Count == 0 ? reply : await AddOthersAsync(request, reply, plan, allowance, halfTime);
+    }
+
+    /// <summary>Merges the other partitions of a request into the reply of the first one, and leaves out those that fail.</summary>
+    async ValueTask<GrainQueryReply> AddOthersAsync(
+        GrainQueryRequest request, GrainQueryReply reply, QueryPlan? plan, long allowance, CancellationToken deadline)
+    {
+        using var snapshots = new PartitionSnapshots(request, plan?.Index, node.Scheduler.Continuations);
+        if (plan is not null) await snapshots.CaptureAsync(_dispatcher, deadline);
+        var (included, reads) = (new bool[request.OtherPartitions.Count], new List<Task<GrainQueryReply?>>());
+        for (var other = 0; other < included.Length && !deadline.IsCancellationRequested; reads.Clear())
         {
-            GrainQueryReply reply;
-            if (listsActive) reply = ActiveGrainPage.Of(request, directory.IdentitiesOf(kind), rows);
-            else if (request.Query.Operation == Operation.Indexes) reply = new() { Indexes = { indexes.StatusOf(rows, hashes, kind) } };
-            else reply = await RunBestPlanAsync(request, rows, hashes, deadline);
-            var all = QueryPlan.RowsOf(kind, "");
-            reply.KnowsKind = hosts.IsKnown(kind) || (listsActive && hosts.IsPlain(kind)) || rows.Read(all.From, all.To).Any();
-            return reply;
+            // Whether an unknown kind is stored depends on rows outside the plan's range.
+            var probe = plan is not null && reply.KnowsKind ? new RangeProbe(plan, request, reply) : null;
+            for (; other < included.Length && reads.Count < ConcurrentPartitions; other++)
+            {
+                if (snapshots[other] is { } rows && probe?.MayMatch(rows) == false) included[other] = true;
+                else reads.Add(ReadOtherAsync(other));
+            }
+
+            if (reads.Count > 0) reply = QueryMerge.Fit([reply, .. (await Task.WhenAll(reads)).OfType<GrainQueryReply>()], request, allowance);
+        }
+
+        reply.IncludesOthers.AddRange(included);
+        return reply;
+
+        async Task<GrainQueryReply?> ReadOtherAsync(int other)
+        {
+            var part = QueryRequests.ForOther(request, other);
+            part.Slice.Index = reply.Index;
+            var (read, _) = await (snapshots[other] is { } rows ? ReadRowsAsync(part, rows, deadline) : ReadPartitionAsync(part, deadline));
+            included[other] = read.Failure is null;
+            return included[other] ? read : null;
         }
     }
 
+    /// <returns>The reply, and its plan if it lists or counts stored grains.</returns>
+    async ValueTask<(GrainQueryReply Reply, QueryPlan? Plan)> ReadPartitionAsync(GrainQueryRequest request, CancellationToken deadline)
+    {
+        // Only the leader knows the activations.
+        var admission = _dispatcher.Admit(RequestTarget.OfId(request.Partition), anyReplica: !ActiveGrainPage.IsRequested(request.Query));
+        if (admission.IsRejected) return (Fail(admission.Failure), null);
+        var hashes = new HashRange(request.Slice.FirstHash, request.Slice.LastHash);
+        // The partition's own log decides what it owns, because every map may be behind a split.
+        var (rows, failure) = await locks.ReadCommittedAsync(
+            admission.Replica, request.Query.Kind, hashes.Last,
+            machine => machine.Place.Range.Contains(hashes.First) ? machine.Part<GrainStatePart>().CaptureRows() : null, deadline);
+        using (rows)
+        {
+            if (rows is not null) return await ReadRowsAsync(request, rows, deadline);
+        }
+
+        failure ??= Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {request.Partition} does not own the hashes {hashes}");
+        return (Fail(failure), null);
+    }
+
+    async ValueTask<(GrainQueryReply Reply, QueryPlan? Plan)> ReadRowsAsync(GrainQueryRequest request, IRowView rows, CancellationToken deadline)
+    {
+        var (kind, hashes) = (request.Query.Kind, new HashRange(request.Slice.FirstHash, request.Slice.LastHash));
+        var listsActive = ActiveGrainPage.IsRequested(request.Query);
+        GrainQueryReply reply;
+        QueryPlan? plan = null;
+        if (listsActive) reply = ActiveGrainPage.Of(request, directory.IdentitiesOf(kind), rows);
+        else if (request.Query.Operation == Operation.Indexes) reply = new() { Indexes = { indexes.StatusOf(rows, hashes, kind) } };
+        else (reply, plan) = await RunBestPlanAsync(request, rows, hashes, deadline);
+        var all = QueryPlan.RowsOf(kind, "");
+        reply.KnowsKind = hosts.IsKnown(kind) || (listsActive && hosts.IsPlain(kind)) || rows.HasAny(all.From, all.To);
+        return (reply, plan);
+    }
+
     /// <summary>Runs the first plan whose index is complete. If there is none, the failure says why the best index cannot be used.</summary>
-    async ValueTask<GrainQueryReply> RunBestPlanAsync(GrainQueryRequest request, IRowReader rows, HashRange hashes, CancellationToken deadline)
+    async ValueTask<(GrainQueryReply, QueryPlan?)> RunBestPlanAsync(
+        GrainQueryRequest request, IRowReader rows, HashRange hashes, CancellationToken deadline)
     {
         List<QueryPlan> plans;
         ChangeFilter? changes;
@@ -93,7 +149,7 @@ sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, D
         }
         catch (FormatException e)
         {
-            return Fail(QueryRules.Invalid(e.Message));
+            return (Fail(QueryRules.Invalid(e.Message)), null);
         }
 
         Failure? first = null;
@@ -103,10 +159,11 @@ sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, D
             first ??= failure;
             if (failure is not null) continue;
             using var candidates = new CandidateReader(rows, request, plan, index) { Changes = changes };
-            return await CollectAsync(request, plan, candidates, deadline);
+            return (await CollectAsync(request, plan, candidates, deadline), plan);
         }
 
-        return Fail(first ?? Failures.NotExecuted(ErrorCode.Conflict, "the index that this query was reading has changed; start the query again"));
+        first ??= Failures.NotExecuted(ErrorCode.Conflict, "the index that this query was reading has changed; start the query again");
+        return (Fail(first), null);
     }
 
     async ValueTask<GrainQueryReply> CollectAsync(GrainQueryRequest request, QueryPlan plan, CandidateReader candidates, CancellationToken deadline)

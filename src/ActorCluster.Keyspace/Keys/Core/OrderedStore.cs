@@ -224,6 +224,27 @@ class OrderedStore<TKey, TValue, TOrder>
 
         public bool TryGet(TKey key, [MaybeNullWhen(false)] out TValue value) => OrderedStore<TKey, TValue, TOrder>.TryGet(_root, key, out value);
 
+        /// <summary>Returns whether a key lies in a range, whose upper bound is exclusive. It allocates nothing.</summary>
+        public bool HasAny(TKey from, TKey to)
+        {
+            return HasAnyIn(_root);
+
+            bool HasAnyIn(Node node)
+            {
+                if (node is Leaf leaf)
+                {
+                    var index = leaf.IndexOf(from);
+                    if (index < 0) index = ~index;
+                    return index < leaf.Count && TOrder.Compare(leaf.Keys[index], to) < 0;
+                }
+
+                var inner = (Inner)node;
+                for (int at = inner.ChildOf(from), last = inner.ChildOf(to); at <= last; at++)
+                    if (HasAnyIn(inner.Children[at])) return true;
+                return false;
+            }
+        }
+
         /// <summary>Returns all entries in ascending key order.</summary>
         public IEnumerable<KeyValuePair<TKey, TValue>> Entries()
         {

@@ -64,6 +64,9 @@ interface IRowStore : IRowReader, IDisposable
 /// <summary>A point-in-time view of the rows. It holds its resources until it is disposed or garbage-collected.</summary>
 interface IRowView : IRowReader, IDisposable
 {
+    /// <summary>Returns whether a key range has a row. The upper bound is exclusive.</summary>
+    internal bool HasAny(byte[] from, byte[] to) => Read(from, to).Any();
+
     /// <summary>Estimates the size of a key range without reading all its rows. The upper bound is exclusive, or null if there is none.</summary>
     internal Footprint Estimate(byte[] from, byte[]? to) => default;
 }

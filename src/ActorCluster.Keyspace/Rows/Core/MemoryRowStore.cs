@@ -119,6 +119,8 @@ sealed class MemoryRowStore : IRowStore
 
         public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => MemoryRowStore.Read(rows, from, to, backwards);
 
+        bool IRowView.HasAny(byte[] from, byte[] to) => rows.HasAny(from, to);
+
         Footprint IRowView.Estimate(byte[] from, byte[]? to) => new(MemoryRowStore.Estimate(rows, from, to), Disk: 0);
 
         public void Dispose()

@@ -30,6 +30,9 @@ static class IndexRows
 
     public static byte[] PendingKey(ulong index, string identity) => KeyOf(Pending, index, [], identity);
 
+    /// <summary>Returns the key range of an index's pending rows.</summary>
+    public static (byte[] From, byte[] To) AllPending(ulong index) => (PendingKey(index, ""), KeyOf(Pending, index, [byte.MaxValue], ""));
+
     /// <summary>Returns the row that a grain with a value, or without one, has in an index. It has none if the build has yet to reach it.</summary>
     public static Row? RowOf(StoredGrainIndex index, string identity, ReadOnlySpan<byte> value)
     {

@@ -20,6 +20,14 @@ sealed class IndexStore(IRowStore rows)
     /// <summary>Gets the indexes of all kinds. Any thread may read them, and none may change them.</summary>
     public IEnumerable<StoredGrainIndex> All => _byKind.Values.SelectMany(indexes => indexes);
 
+    /// <summary>Returns whether the build of an index has ended. Grains can still be pending.</summary>
+    public bool IsReady(GrainIndexDefinition index)
+    {
+        foreach (var stored in _byKind.GetValueOrDefault(index.Kind) ?? [])
+            if (stored.Definition.Id == index.Id) return stored.Phase == GrainIndexPhase.Ready;
+        return false;
+    }
+
     /// <summary>Registers a callback for each write that leaves a grain pending. It runs while an entry is applied, so it must not block.</summary>
     public void Watch(Action onPending) => _onPending = onPending;
 
