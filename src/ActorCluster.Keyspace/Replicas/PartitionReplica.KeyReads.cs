@@ -47,7 +47,7 @@ sealed partial class PartitionReplica
     /// <summary>Counts a read, and returns the number of requests in flight.</summary>
     int BeginRead(KeyRead read)
     {
-        Asked(read.Key);
+        if (read.Key is { } key) Asked(key);
         Interlocked.Increment(ref _requests);
         read.Began = RequestMetrics.Begin(time);
         return Interlocked.Increment(ref _inFlight);
