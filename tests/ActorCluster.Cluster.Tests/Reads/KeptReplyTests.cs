@@ -7,7 +7,7 @@ using ActorCluster.Protocol.Admin;
 namespace ActorCluster.Cluster.Tests.Reads;
 
 /// <summary>
-/// Checks that an application cannot tell a kept reply from a turn, on three nodes with default settings. Each test runs with one call in flight,
+/// Checks that a kept reply equals the reply of a turn, on three nodes with default settings. The tests run with one call in flight,
 /// and with so many that the callers confirm their own reads.
 /// </summary>
 public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<KeptReplyTests.Shop>
@@ -99,7 +99,7 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
         await AssertPriceAsync(1, inFlight);
     }
 
-    /// <summary>Only a retry can reorder the calls of one caller, so a round that an election has disturbed is repeated.</summary>
+    /// <summary>Only a retry can reorder the calls of one caller, so a round that overlaps an election is not checked.</summary>
     [Theory]
     [MemberData(nameof(InFlight))]
     public async Task Calls_that_a_caller_does_not_await_keep_their_order(int inFlight)
@@ -197,10 +197,14 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
         for (var i = 0; i < 3; i++) await check();
     }));
 
-    /// <summary>Runs a check from the client and from every node.</summary>
+    /// <summary>
+    /// Runs a check from every node and from the client. The followers come first, because their first call can get a kept reply. That of any other
+    /// caller has a turn, which would replace an outdated reply before the test sees it.
+    /// </summary>
     async Task ReadAsync(int inFlight, Func<IGrainCaller, Task> check)
     {
-        foreach (var caller in shop.Callers) await RepeatAsync(inFlight, () => check(caller));
+        var nodes = shop.Nodes.OrderBy(node => FaultyCluster.Leads(node, _identity)).Select(IGrainCaller (node) => node.Grains);
+        foreach (var caller in nodes.Append(Client)) await RepeatAsync(inFlight, () => check(caller));
     }
 
     Task AssertPriceAsync(int price, int inFlight) => ReadAsync(inFlight, async caller =>
@@ -245,11 +249,11 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
         async Task SplitAndWriteAsync()
         {
             var hash = (await Client.Admin.WhereAsync("showcase", _identity, Soon)).Hash;
-            var partition = shop.Node.Keyspace.Map!.Find(_identity);
+            var partition = shop.Nodes[0].Keyspace.Map!.Find(_identity);
             var split = new ChangePartition { Partition = partition.Id, SplitAt = partition.FirstHash == hash ? hash + 1 : hash };
             await Client.Admin.ChangePartitionAsync(split, Soon);
             await InProcessCluster.KnowsAsync(
-                shop.Node, members => members.Partitions!.Partitions.Any(next => next.FirstHash == split.SplitAt && next.CarriedBy == 0));
+                shop.Nodes[0], members => members.Partitions!.Partitions.Any(next => next.FirstHash == split.SplitAt && next.CarriedBy == 0));
             await Showcase.SetPrice(2);
         }
     }
@@ -260,12 +264,10 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
 
         public ActorClusterClient Client { get; private set; } = null!;
 
-        public ClusterNode Node => _cluster.Nodes[0];
-
-        public IEnumerable<IGrainCaller> Callers => [Client, .. _cluster.Nodes.Select(node => node.Grains)];
+        public IReadOnlyList<ClusterNode> Nodes => _cluster.Nodes;
 
         /// <summary>Gets a sum that every election changes.</summary>
-        public long Terms => _cluster.Nodes.SelectMany(node => node.Groups).Sum(group => (long)group.Status.Term);
+        public long Terms => Nodes.SelectMany(node => node.Groups).Sum(group => (long)group.Status.Term);
 
         public static void AddKinds(GrainKinds kinds) => kinds.Add<ShowcaseGrain>("showcase").Add<WindowGrain>("window").Add<DoormanGrain>("doorman");
 

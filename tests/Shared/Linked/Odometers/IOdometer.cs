@@ -1,5 +1,3 @@
-using ActorCluster.Grains;
-
 namespace ActorCluster.Testing.Odometers;
 
 /// <summary>A number that only rises, with one method for each path that a read can take.</summary>
