@@ -1,4 +1,8 @@
+using System.Globalization;
+using ActorCluster.Client;
+using ActorCluster.Links;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Odometers;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;
@@ -10,11 +14,12 @@ namespace ActorCluster.Processes.Tests;
 public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposable
 {
     const int Hosts = 3;
+    const int MostHosts = 5;
 
     /// <summary>The deadline of a request that a fault may block. It is short, so that clients keep sending during the fault.</summary>
     const int ShortDeadlineMs = 300;
 
-    readonly TestNetwork _network = new(Hosts);
+    readonly TestNetwork _network = new(MostHosts);
 
     enum Fault
     {
@@ -30,6 +35,12 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
         await ReplaceSleepingLeaderAsync(cluster);
         await RunMixedLoadAsync(cluster);
     }
+
+    [NetworkFact(isLong: true)]
+    public Task C10_Busy_callers_of_three_nodes_get_no_stale_read() => RunBusyReadersAsync(Hosts);
+
+    [NetworkFact(isLong: true)]
+    public Task C10_Busy_callers_of_five_nodes_get_no_stale_read() => RunBusyReadersAsync(MostHosts);
 
     public void Dispose() => _network.Dispose();
 
@@ -99,10 +110,49 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
         output.WriteLine(await load.JudgeAsync());
     }
 
+    /// <summary>Injects each fault at the first node while a client and all nodes have enough reads in flight to confirm them.</summary>
+    async Task RunBusyReadersAsync(int hosts)
+    {
+        // After this many reads, a caller whose condition has failed confirms its own reads again.
+        const int ReadsToResume = ReadVerifier.CallsAfterFailure * 3 / 2;
+        using var cluster = await ProcessCluster.StartAsync(
+            _network, hosts, partitions: hosts, host => [.. OptionsOf(host), "--replication-factor", $"{hosts}"], Programs.Dll("PurseNode"));
+        await using var reader = await ActorClusterClient.ConnectAsync(cluster.Addresses);
+
+        // The writer finds the new leader while the old one still believes that it leads.
+        await using var writer = await ActorClusterClient.ConnectAsync(
+            cluster.Addresses, new() { AttemptTimeout = TimeSpan.FromMilliseconds(ShortDeadlineMs) });
+        using var load = new OdometerLoad();
+        load.StartWriter(writer);
+        load.StartReader("the client", OdometerLoad.ReaderOf(reader));
+        foreach (var node in cluster.Nodes) load.StartReader(node.Name, (identity, number) => ReadOdometerAsync(node, identity, number));
+        foreach (var fault in Enum.GetValues<Fault>())
+        {
+            await cluster.BalanceLeadersAsync();
+            await load.WaitForReadsAsync(ReadsToResume);
+            await InjectAsync(cluster, fault, host: 0);
+            await load.WaitForWritesAsync();
+            _network.Heal();
+            await cluster.RestoreAsync();
+        }
+
+        await load.WaitForReadsAsync(ReadsToResume);
+        await load.StopAsync();
+        output.WriteLine(load.Summary);
+    }
+
+    static async Task<int> ReadOdometerAsync(NodeProcess node, string identity, int number)
+    {
+        var path = $"/v1/grains/odometer/{identity}/{(number % 4 == 0 ? nameof(IOdometer.ReadInTurn) : nameof(IOdometer.Read))}";
+        var response = await node.Http.SendAsync(HttpMethod.Post, path, new StringContent("{}"), HttpNode.DefaultDeadlineMs);
+        return response.IsOk ? int.Parse(response.Body, CultureInfo.InvariantCulture) : throw new HttpRequestException($"{path}: {response}");
+    }
+
     /// <summary>Injects a fault at a host, and waits until the other nodes lead all partitions.</summary>
     Task InjectAsync(ProcessCluster cluster, Fault fault, int host)
     {
-        var others = Enumerable.Range(0, Hosts).Where(other => other != host).ToList();
+        var hosts = cluster.Nodes.Count;
+        var others = Enumerable.Range(0, hosts).Where(other => other != host).ToList();
         if (fault == Fault.Pause) cluster.Nodes[host].Pause();
         else if (fault == Fault.DropOutgoing) others.ForEach(other => _network.Cut(host, other));
         else others.ForEach(other => _network.Cut(other, host));
@@ -111,7 +161,7 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
         {
             var groups = await Task.WhenAll(others.Select(other => cluster.Nodes[other].Http.GroupsAsync()));
             var led = groups.SelectMany(g => g ?? []).Where(g => g.IsPartition && g.Leads).DistinctBy(g => g.Id).Count();
-            return led == Hosts ? null : $"after {fault} at {cluster.Nodes[host].Name}, the other nodes lead {led} of {Hosts} partitions";
+            return led == hosts ? null : $"after {fault} at {cluster.Nodes[host].Name}, the other nodes lead {led} of {hosts} partitions";
         });
     }
 
