@@ -2,6 +2,7 @@ using ActorCluster.Compatibility.Tests.Fixture;
 using ActorCluster.Membership;
 using ActorCluster.Testing.Checkouts;
 using ActorCluster.Testing.Commands;
+using ActorCluster.Testing.Odometers;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Compatibility.Tests;
@@ -29,6 +30,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = operationsPerStep };
         await cluster.StartAsync(released);
         var client = await cluster.StartLoadAsync(released);
+        using var odometers = StartBusyReaders(cluster);
 
         // A node can return to the release as long as the capability level has not risen.
         await cluster.DeployAsync(0, upgraded);
@@ -43,6 +45,11 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
             async () => (await cluster.Admin.MembersAsync()).Capability == Capabilities.Current ? null : "the capability level did not rise");
         await cluster.DeployAsync(0, upgraded);
 
+        await odometers.WaitForReadsAsync(OdometerLoad.InFlight);
+        await odometers.StopAsync();
+        output.WriteLine(odometers.Summary);
+        odometers.AssertNoFailure();
+
         var result = await Reconciliation.VerifyAsync(cluster, client, await client.StopLoadAsync());
         output.WriteLine(result.Summary);
         Assert.Empty(result.DeadLetters);
@@ -51,6 +58,24 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 
         // Both versions give a reentrant call at least a second. Only an unplanned election, on a busy machine, can interrupt one earlier.
         Assert.InRange(result.Failures.Count(attempt => attempt.FailedAfter < TimeSpan.FromSeconds(1)), 0, 1);
+    }
+
+    /// <summary>
+    /// Reads from a client of this version, and from the grains of all nodes, with enough calls in flight for the new nodes to leave the confirmation
+    /// to them. The nodes of the release neither send stamps nor respond to pings.
+    /// </summary>
+    static OdometerLoad StartBusyReaders(ApplicationCluster cluster)
+    {
+        var load = new OdometerLoad();
+        var interval = TimeSpan.FromMilliseconds(100);
+        load.StartWriter(cluster.Client);
+        load.StartReader("the client", OdometerLoad.ReaderOf(cluster.Client), interval: interval);
+        load.StartReader(
+            "the nodes",
+            (identity, number) => cluster.Client.Odometer($"reader-{number % 10}").ReadOther(identity, OdometerLoad.InFlight),
+            workers: 2,
+            interval);
+        return load;
     }
 
     /// <summary>Kills nodes until an unstable checkout has run again.</summary>
