@@ -18,7 +18,7 @@ static class CustomersReport
         yield return new(
             [.. preface, Describe(settings), .. longTail],
             ["Row", "Work", "ActorCluster", "Orleans", "Range of ratios", "Ratio", "Required", "Met"],
-            [.. closedLoops.Select(Throughput)]);
+            [.. closedLoops.Select(row => Throughput(row, settings))]);
         foreach (var table in ComparisonTables.OtherSystems(closedLoops)) yield return table;
         if (latency is not null)
         {
@@ -46,10 +46,10 @@ static class CustomersReport
         return $"{Cells.Number(CustomerData.Customers)} customers with {bytes} bytes of JSON in {types}; {CustomerLoad.Callers} callers use {path}";
     }
 
-    static string[] Throughput(RowRuns runs)
+    static string[] Throughput(RowRuns runs, CustomerSettings settings)
     {
         var row = CustomerRow.Named(runs.Name);
-        var verdict = Cells.AtLeast(runs.Ratio(Comparison.Ours, Comparison.Peer), row.Required);
+        var verdict = Cells.AtLeast(runs.Ratio(Comparison.Ours, Comparison.Peer), settings.UsesEndpoints ? row.OfEndpoints : row.Required);
         return [row.Name, row.Text, .. ComparisonTables.Rates(runs, Comparison.Ours, Comparison.Peer), .. verdict];
     }
 

@@ -22,10 +22,11 @@ static class ComparisonTables
         var systems = SystemsOf(rows);
         if (systems.Contains(Comparison.Baseline) && systems.Contains(Comparison.Ours))
             yield return Throughput(rows, Comparison.Ours, Comparison.Baseline);
-        foreach (var variant in systems.Intersect([Comparison.Disk, Comparison.Secret]))
-            if (systems.Contains(Comparison.Ours)) yield return Throughput(rows, variant, Comparison.Ours);
+        if (systems.Contains(Comparison.Secret) && systems.Contains(Comparison.Ours))
+            yield return Throughput(rows, Comparison.Secret, Comparison.Ours);
         var peer = systems.Contains(Comparison.Peer) ? Comparison.Peer : Comparison.Ours;
-        if (systems.Contains(Comparison.LeaseReads) && systems.Contains(peer)) yield return Throughput(rows, Comparison.LeaseReads, peer);
+        foreach (var variant in systems.Intersect([Comparison.Disk, Comparison.LeaseReads]))
+            if (systems.Contains(peer)) yield return Throughput(rows, variant, peer);
     }
 
     public static Report Costs(IReadOnlyList<RowRuns> rows) => new(
