@@ -69,7 +69,12 @@ sealed class ClientSubscriptions(TimeSpan timeout, TimeProvider time)
 
     sealed class Context(ClientSubscriptions owner, IClusterContext inner) : IClusterContext
     {
-        public async Task<T?> RequestAsync<T>(ClusterIdentity clusterIdentity, object message, ISenderContext context, CancellationToken ct)
+        public Task<T?> RequestAsync<T>(ClusterIdentity clusterIdentity, object message, ISenderContext context, CancellationToken ct) =>
+            Proto.MessageEnvelope.UnwrapMessage(message) is SubscribeRequest or UnsubscribeRequest
+                ? RecordAsync<T>(clusterIdentity, message, context, ct)
+                : inner.RequestAsync<T>(clusterIdentity, message, context, ct);
+
+        async Task<T?> RecordAsync<T>(ClusterIdentity clusterIdentity, object message, ISenderContext context, CancellationToken ct)
         {
             var request = Proto.MessageEnvelope.UnwrapMessage(message);
             if (request is UnsubscribeRequest { Subscriber.Pid: { } leaving } && leaving.Address == context.System.Address)

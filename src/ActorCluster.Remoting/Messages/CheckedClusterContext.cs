@@ -24,7 +24,8 @@ sealed class CheckedClusterContext(Cluster.Cluster cluster, IClusterContext inne
         message = ProcessSubscriptions.WithOwner(message, cluster.System);
         var response = await inner.RequestAsync<Proto.MessageEnvelope>(clusterIdentity, message, context, ct).ConfigureAwait(false);
         if (response is null) return default;
-        if (MessageRejections.ErrorOf(response.Message, clusterIdentity.ToDiagnosticString()) is { } error) throw error;
+        if (response.Message is GrainErrorResponse failed && MessageRejections.ErrorOf(failed, clusterIdentity.ToDiagnosticString()) is { } error)
+            throw error;
         WarnIfUnregistered(request);
         WarnIfUnregistered(response.Message);
         if (response.Message is T reply) return reply;

@@ -26,6 +26,7 @@ sealed class Guests
     readonly ActivationHost _host;
     readonly Attachments _attachments;
     readonly GuestIndex _index;
+    readonly DirectoryIndex _directory;
     readonly PlainActors _plain;
     readonly Orphans _orphans;
 
@@ -40,7 +41,7 @@ sealed class Guests
 
     public Guests(
         IContext context, NodeContext node, ExecutionServices execution, GrainKinds kinds, KindHosts hosts, ActivationHost host,
-        Attachments attachments, GuestIndex index, PlainActors plain)
+        Attachments attachments, GuestIndex index, DirectoryIndex directory, PlainActors plain)
     {
         _context = context;
         _node = node;
@@ -50,6 +51,7 @@ sealed class Guests
         _host = host;
         _attachments = attachments;
         _index = index;
+        _directory = directory;
         _orphans = new Orphans(node, context, (guest, reason) => End(guest, DeactivationReason.LeadershipLost, reason));
         _plain = plain;
         Checks = new GuestChecks(
@@ -236,7 +238,7 @@ sealed class Guests
         var leader = _attachments.OfLeader(request.Leader);
         var log = new RemoteGrainLog(_execution, leader, id);
         var gate = new PlainReplyGate(activation, replica: null, _node);
-        gate.Adopt(log, gate.Close); // The reply that shows its start passes the gate too.
+        gate.Adopt(log, gate.Close, LocalEntryOf(id)); // The reply that shows its start passes the gate too.
 
         // The supervisor's report of a failed start is a message of its own, which has no sender.
         var sender = _context.Sender!;
@@ -269,6 +271,9 @@ sealed class Guests
         };
     }
 
+    /// <summary>An ID contains its leader's term, so this node lists it only if it is that leader.</summary>
+    Func<PlacedActivation?> LocalEntryOf(string id) => () => _directory.Placed.GetValueOrDefault(id);
+
     void Respond(Failure? failure) => _context.Respond(new PlacedReply { Failure = failure });
 
     Guest? Find(Activation activation) =>
@@ -294,7 +299,8 @@ sealed class Guests
         guest.ConfirmedMs = _node.NowMs;
         if (guest.Gate is { } gate)
         {
-            gate.Adopt(log, () => root.Send(self, lost with { Text = $"its partition's leader at {leader.Address} has dropped it" }));
+            var dropped = lost with { Text = $"its partition's leader at {leader.Address} has dropped it" };
+            gate.Adopt(log, () => root.Send(self, dropped), LocalEntryOf(id));
             Checks.WatchPlain();
         }
         else if (guest.Activation is { Survives: true } survivor)

@@ -27,7 +27,8 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, No
     /// <summary>Has a leader confirm the replies, including those that wait.</summary>
     /// <param name="leader">Its log.</param>
     /// <param name="dropped">Is called on any thread if that leader no longer lists the activation.</param>
-    public void Adopt(IGrainLog leader, Action dropped) => _adopter = new(leader, dropped);
+    /// <param name="findLocal">Returns that leader's entry for the activation if the leader is this node and lists it, and otherwise null.</param>
+    public void Adopt(IGrainLog leader, Action dropped, Func<PlacedActivation?> findLocal) => _adopter = new(leader, dropped, findLocal);
 
     /// <summary>Stops waiting for a later leader, because none will adopt the activation.</summary>
     public void Close() => _isClosed = true;
@@ -38,40 +39,38 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, No
 
     async Task AnswerAsync(Task before, Sender next, ISenderContext context, PID target, MessageEnvelope envelope)
     {
-        var self = context.Self;
-        var confirming = ConfirmAsync(node.Deadlines.After(node.Options.ActivationTimeout));
-        await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Keep replies in order; a failed one blocks no other.
-        // On failure, respond as a stopped actor would, so that the caller looks up the next activation.
-        await next(context, target, await confirming ? envelope : new MessageEnvelope(new DeadLetterResponse { Target = self }, null));
-    }
-
-    /// <summary>The reply of a survivor waits for the next leader, because the caller's retry would change the same memory twice.</summary>
-    async Task<bool> ConfirmAsync(CancellationToken deadline)
-    {
-        while (!await IsCurrentAsync(deadline))
+        var (self, deadline) = (context.Self, node.Deadlines.After(node.Options.ActivationTimeout));
+        bool isCurrent;
+        while (true)
         {
-            if (!activation.Survives || _isClosed || deadline.IsCancellationRequested) return false;
+            var adopter = _adopter;
+            var (local, epoch) = adopter is null ? (replica, activation.Epoch) : ListingOf(adopter.FindLocal());
+
+            // The confirmation may belong to a later term, before which another leader may have replaced the activation.
+            isCurrent = local is not null
+                && await local.ReadSharedAsync(activation.Identity, static _ => true, continuesInline: true, deadline) is { Failure: null }
+                && local.Leads(epoch.Generation, epoch.Term);
+            if (!isCurrent && adopter is not null) isCurrent = await AskAsync(adopter, deadline);
+
+            // The reply of a survivor waits for the next leader, because the caller's retry would change the same memory twice.
+            if (isCurrent || !activation.Survives || _isClosed || deadline.IsCancellationRequested) break;
             await Task.Delay(RetryPause, node.Time, CancellationToken.None);
         }
 
-        return true;
+        await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Keep replies in order; a failed one blocks no other.
+        // On failure, respond as a stopped actor would, so that the caller looks up the next activation.
+        await next(context, target, isCurrent ? envelope : new MessageEnvelope(new DeadLetterResponse { Target = self }, null));
     }
 
-    async ValueTask<bool> IsCurrentAsync(CancellationToken deadline)
+    static (PartitionReplica? Replica, Epoch Epoch) ListingOf(PlacedActivation? placed) =>
+        placed is null ? default : (placed.Log.Replica, placed.Activation.Epoch);
+
+    static async ValueTask<bool> AskAsync(Adopter adopter, CancellationToken deadline)
     {
-        if (_adopter is var (leader, dropped))
-        {
-            var (_, denial) = await leader.ReadVersionAsync(null, 0, deadline);
-            if (denial?.Code == ErrorCode.StaleEpoch) dropped();
-            return denial is null;
-        }
-
-        if (replica is null) return false;
-
-        // The confirmation may belong to a later term, before which another leader may have replaced the activation.
-        var (_, failure) = await replica.ReadSharedAsync(activation.Identity, static _ => true, continuesInline: true, deadline);
-        return failure is null && replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
+        var (_, denial) = await adopter.Leader.ReadVersionAsync(null, 0, deadline);
+        if (denial?.Code == ErrorCode.StaleEpoch) adopter.Dropped();
+        return denial is null;
     }
 
-    sealed record Adopter(IGrainLog Leader, Action Dropped);
+    sealed record Adopter(IGrainLog Leader, Action Dropped, Func<PlacedActivation?> FindLocal);
 }
