@@ -202,7 +202,10 @@ sealed class NodeLinks : IPingedNodes, IAsyncDisposable
         if (memory?.TryAdd(bytes) is { } refusal) return new LinkAnswer(LinkOutcome.Answered, new LinkMessage { Failure = refusal }, "");
         try
         {
-            var response = Handlers.AnswerAsync(_self, question).AsTask();
+            var pending = Handlers.AnswerAsync(_self, question);
+            if (pending.IsCompletedSuccessfully) return new LinkAnswer(LinkOutcome.Answered, pending.Result, "");
+
+            var response = pending.AsTask();
             await ((Task)response).WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return response.IsCompleted
                 ? new LinkAnswer(LinkOutcome.Answered, await response.ConfigureAwait(false), "")

@@ -47,23 +47,30 @@ sealed class KeptReplies : BudgetedCache
         calls.Services.ReplyBudget.TryKeep(this, bytes);
     }
 
-    /// <summary>Replies to a call, and returns false if it needs a turn. That includes every call whose confirmation would have to wait.</summary>
-    public bool TryAnswer(GrainRequest request, CallerProof proof, ReplyTarget caller, CallDispatcher calls)
+    /// <summary>Returns whether a call names a kept getter and its arguments. Reading such a call runs no application code.</summary>
+    public bool MayHave(GrainCall call)
+    {
+        foreach (var entry in _entries)
+            if (entry.Handler.Key == call.MessageType && entry.Arguments.Equals(call.Message)) return !call.ListsWaiters;
+        return false;
+    }
+
+    /// <summary>Returns the confirmed response to a call, or null if it needs a turn, as it does if its confirmation would have to wait.</summary>
+    public CallResponse? Find(GrainRequest request, CallerProof proof, CallDispatcher calls)
     {
         var entries = _entries;
-        if (_version != calls.Turns.Version || IndexOf(entries, request) is not (>= 0 and var index)) return false;
+        if (_version != calls.Turns.Version || IndexOf(entries, request) is not (>= 0 and var index)) return null;
 
         var entry = entries[index];
-        if (!entry.Arguments.Equals(request.Call!.Message) || !WouldStartNow(request, calls) || IsObserved(calls)) return false;
+        if (!entry.Arguments.Equals(request.Call!.Message) || !WouldStartNow(request, calls) || IsObserved(calls)) return null;
 
         var log = (LocalGrainLog)calls.Commits.Log;
         var check = new VersionCheck(log, request, _version) { Proof = proof };
-        if (!log.Replica.TryReadNow(check) || !check.IsCurrent) return false;
+        if (!log.Replica.TryReadNow(check) || !check.IsCurrent) return null;
 
         IsInUse = true;
         var reply = new GrainReply { MessageType = entry.ReplyType, Message = entry.Reply, WroteNothing = true };
-        caller.Answer(new CallResponse(reply, null) { Condition = check.Condition });
-        return true;
+        return new CallResponse(reply, null) { Condition = check.Condition };
     }
 
     public override void Release() => _entries = [];

@@ -90,7 +90,12 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         }
     }
 
-    public bool TryReceive(object message)
+    public bool TryReceive(object message) => TryInMailbox(message, static (actor, message) => actor.TryHandle(message));
+
+    public bool TryAnswer(object call) => call is CheckedCall { Proof.CallerConfirms: true } && _calls.KeptReplies is not null
+        && TryInMailbox(call, static (actor, call) => actor.TryAnswerLocal((CheckedCall)call));
+
+    bool TryInMailbox(object message, Func<ReplicatedGrainActor, object, bool> handle)
     {
         // An await in the mailbox would resume in the scheduler of the calling grain.
         if (TaskScheduler.Current != TaskScheduler.Default) return false;
@@ -103,7 +108,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
-            return !_calls.HasEnded && !_hasThrown && TryHandle(message);
+            return !_calls.HasEnded && !_hasThrown && handle(this, message);
         }
         catch (Exception e)
         {
@@ -126,6 +131,17 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         else return false;
 
         EndMessage();
+        return true;
+    }
+
+    /// <summary>A reply without a condition would complete the call synchronously, so a caller that polls would never yield its thread.</summary>
+    bool TryAnswerLocal(CheckedCall local)
+    {
+        if (_calls.KeptReplies is not { } kept || !kept.MayHave(local.Call) || Read(local.Call).Request is not { } request) return false;
+        if (kept.Find(request, local.Proof, _calls) is not { Condition: not null } response) return false;
+
+        Activation.Used(Services.NowMs);
+        local.Reply?.Receive(response);
         return true;
     }
 
@@ -289,9 +305,10 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             if (!caller.IsAwaited) Services.FaultLog.FailedUnobserved(Grain.Kind, Grain.Identity, message.Descriptor.FullName, rejection);
             caller.Answer(CallResponse.Of(rejection));
         }
-        else if (request is not null && (local is null || _calls.KeptReplies?.TryAnswer(request, local.Proof, caller, _calls) != true))
+        else if (request is not null)
         {
-            _calls.Admit(NewCall(request, caller, local));
+            if (local is not null && _calls.KeptReplies?.Find(request, local.Proof, _calls) is { } kept) caller.Answer(kept);
+            else _calls.Admit(NewCall(request, caller, local));
         }
     }
 

@@ -227,7 +227,7 @@ sealed class CallRouter(
         if (active?.DirectAddress is { } host) attempt.DirectAddress = host;
         attempt.AwaitReply();
         // The thread of a local caller has that caller's ambient values, which the activation must not capture.
-        var isReceived = isRemote && active?.Inbox?.TryReceive(attempt) == true;
+        var isReceived = active?.Inbox is { } inbox && (isRemote ? inbox.TryReceive(attempt) : inbox.TryAnswer(attempt));
         if (!isReceived) system.Root.Send(attempt.Activation!, attempt);
     }
 
