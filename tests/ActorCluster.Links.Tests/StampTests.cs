@@ -75,7 +75,8 @@ public sealed class StampTests
         ((IPingedNodes)caller.Links).Ping(follower.Address, read.Number);
 
         var condition = new ReadCondition { Needed = 1, Stamps = { stamp } };
-        await Wait.UntilAsync(() => caller.Links.Reads.VerifyAsync(read, condition).AsTask() is { IsCompleted: true, Result: true }, () => "No stamp.");
+        await Wait.UntilAsync(
+            () => caller.Links.Reads.VerifyAsync(read, condition).AsTask() is { IsCompleted: true, Result: true }, () => "No stamp has arrived.");
     }
 
     static LinkMessage Call(uint number) => new() { Question = number, GrainRequest = new CallGrain() };

@@ -11,7 +11,7 @@ using Google.Protobuf;
 namespace ActorCluster.Grains.Execution;
 
 /// <summary>
-/// Keeps the last reply of each pure getter, which answers an equal call without a turn. It runs in the mailbox.
+/// Keeps the last reply of each pure getter, which serves an equal call without a turn. It runs in the mailbox.
 /// Invariant: a call gets a kept reply only if its turn would have started immediately, and would have returned the same bytes.
 /// </summary>
 /// <remarks>The budget keeps this object for a while after its activation has ended, so it must not refer to that activation.</remarks>
