@@ -87,7 +87,7 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null, Func<Sup
             await behindOthers; // Until here, this may be a sender's thread.
             for (var turns = 0; turns < MaxYields && ThreadPool.PendingWorkItemCount > (_count > 1 ? 0 : FewWorkItems); turns++)
                 await behindOthers;
-            var (bytes, counted, hasCalls) = (0, 0L, false);
+            var (bytes, counted, hasRequests) = (0, 0L, false);
             while (bytes < options.FrameBytes && _waiting.Reader.TryRead(out var next))
             {
                 if (next.Message is null) continue;
@@ -99,15 +99,15 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null, Func<Sup
 
                 bytes += next.Bytes;
                 counted += next.Counted;
-                hasCalls |= next.Message.GrainRequest is not null;
+                hasRequests |= next.Question is not null;
                 frame.Messages.Add(next.Message);
             }
 
             frame.Ping = Interlocked.Exchange(ref _ping, 0);
             if (frame is { Ping: 0, Messages.Count: 0 }) continue;
 
-            // Invariant: the stamp is read after the calls and the ping have been taken. An older one could confirm a deposed leader's read.
-            frame.Stamp = hasCalls || frame.Ping != 0 ? readStamp?.Invoke() : null;
+            // Invariant: the stamp is read after the requests and the ping have been taken. An older one could confirm a deposed leader's read.
+            frame.Stamp = hasRequests || frame.Ping != 0 ? readStamp?.Invoke() : null;
             try
             {
                 await stream.WriteAsync(frame, ct).ConfigureAwait(false);

@@ -14,10 +14,10 @@ public sealed class StampTests
         const uint Calls = 3;
         using var stop = new CancellationTokenSource();
         var frames = new FrameLog();
-        var queued = 1u;
+        var queued = 0u;
         SendQueue? queue = null;
         queue = new SendQueue(new LinkOptions(), readStamp: ReadStampAndCall);
-        queue.Add(Call(queued));
+        Enqueue();
         var writing = queue.WriteAsync(frames, stop.Token);
 
         for (var call = 1u; call <= Calls; call++)
@@ -29,11 +29,13 @@ public sealed class StampTests
         await stop.CancelAsync();
         await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
+        void Enqueue() => queue!.Add(Call(++queued), new PendingRequest(queued, []));
+
         // The next call arrives at the worst moment, just after the stamp has been read.
         SupportStamp ReadStampAndCall()
         {
             var stamp = new SupportStamp { Counter = queued };
-            if (queued < Calls) queue!.Add(Call(++queued));
+            if (queued < Calls) Enqueue();
             return stamp;
         }
     }

@@ -77,7 +77,7 @@ sealed class GrainHosting
     {
         var host = new ActivationHost(context, Node, Hosts, _factory, Statistics, new Evictor(context, Node, Hosts, Execution.Memory), Rejections);
         var plain = new PlainActors(context, Node, Hosts, host);
-        var guests = new Guests(context, Node, Execution, Kinds, Hosts, host, Attachments, Guests, Directory, plain);
+        var guests = new Guests(context, Node, Execution, Kinds, Hosts, host, Attachments, Guests, Directory.FindListing, plain);
         var survivors = new SurvivorSearches(Node, Hosts, Attachments);
         var activator = new ReplicatedActivator(context, Node, Execution, Kinds, Hosts, host, Placer, survivors, Directory, Losses, locks, plain);
         return (new GrainDirectory(context, Node, Hosts, Directory, _finder, host, guests, activator, survivors, plain), host, guests, plain);

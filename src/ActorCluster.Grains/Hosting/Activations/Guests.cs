@@ -26,7 +26,7 @@ sealed class Guests
     readonly ActivationHost _host;
     readonly Attachments _attachments;
     readonly GuestIndex _index;
-    readonly DirectoryIndex _directory;
+    readonly Func<string, LocalListing?> _findListing;
     readonly PlainActors _plain;
     readonly Orphans _orphans;
 
@@ -41,7 +41,7 @@ sealed class Guests
 
     public Guests(
         IContext context, NodeContext node, ExecutionServices execution, GrainKinds kinds, KindHosts hosts, ActivationHost host,
-        Attachments attachments, GuestIndex index, DirectoryIndex directory, PlainActors plain)
+        Attachments attachments, GuestIndex index, Func<string, LocalListing?> findListing, PlainActors plain)
     {
         _context = context;
         _node = node;
@@ -51,7 +51,7 @@ sealed class Guests
         _host = host;
         _attachments = attachments;
         _index = index;
-        _directory = directory;
+        _findListing = findListing;
         _orphans = new Orphans(node, context, (guest, reason) => End(guest, DeactivationReason.LeadershipLost, reason));
         _plain = plain;
         Checks = new GuestChecks(
@@ -272,7 +272,7 @@ sealed class Guests
     }
 
     /// <summary>An ID contains its leader's term, so this node lists it only if it is that leader.</summary>
-    Func<PlacedActivation?> LocalEntryOf(string id) => () => _directory.Placed.GetValueOrDefault(id);
+    Func<LocalListing?> LocalEntryOf(string id) => () => _findListing(id);
 
     void Respond(Failure? failure) => _context.Respond(new PlacedReply { Failure = failure });
 

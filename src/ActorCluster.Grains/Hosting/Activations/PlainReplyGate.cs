@@ -28,7 +28,7 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, No
     /// <param name="leader">Its log.</param>
     /// <param name="dropped">Is called on any thread if that leader no longer lists the activation.</param>
     /// <param name="findLocal">Returns that leader's entry for the activation if the leader is this node and lists it, and otherwise null.</param>
-    public void Adopt(IGrainLog leader, Action dropped, Func<PlacedActivation?> findLocal) => _adopter = new(leader, dropped, findLocal);
+    public void Adopt(IGrainLog leader, Action dropped, Func<LocalListing?> findLocal) => _adopter = new(leader, dropped, findLocal);
 
     /// <summary>Stops waiting for a later leader, because none will adopt the activation.</summary>
     public void Close() => _isClosed = true;
@@ -44,10 +44,10 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, No
         while (true)
         {
             var adopter = _adopter;
-            var (local, epoch) = adopter is null ? (replica, activation.Epoch) : ListingOf(adopter.FindLocal());
+            var listing = adopter is not null ? adopter.FindLocal() : replica is null ? null : new LocalListing(replica, activation.Epoch);
 
             // The confirmation may belong to a later term, before which another leader may have replaced the activation.
-            isCurrent = local is not null
+            isCurrent = listing is var (local, epoch)
                 && await local.ReadSharedAsync(activation.Identity, static _ => true, continuesInline: true, deadline) is { Failure: null }
                 && local.Leads(epoch.Generation, epoch.Term);
             if (!isCurrent && adopter is not null) isCurrent = await AskAsync(adopter, deadline);
@@ -62,9 +62,6 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, No
         await next(context, target, isCurrent ? envelope : new MessageEnvelope(new DeadLetterResponse { Target = self }, null));
     }
 
-    static (PartitionReplica? Replica, Epoch Epoch) ListingOf(PlacedActivation? placed) =>
-        placed is null ? default : (placed.Log.Replica, placed.Activation.Epoch);
-
     static async ValueTask<bool> AskAsync(Adopter adopter, CancellationToken deadline)
     {
         var (_, denial) = await adopter.Leader.ReadVersionAsync(null, 0, deadline);
@@ -72,5 +69,5 @@ sealed class PlainReplyGate(Activation activation, PartitionReplica? replica, No
         return denial is null;
     }
 
-    sealed record Adopter(IGrainLog Leader, Action Dropped, Func<PlacedActivation?> FindLocal);
+    sealed record Adopter(IGrainLog Leader, Action Dropped, Func<LocalListing?> FindLocal);
 }

@@ -26,6 +26,9 @@ sealed class DirectoryIndex
     public Activation? Find(string kind, string identity, ulong term) =>
         Find(kind, identity) is { } activation && activation.Epoch.Term >= term ? activation : null;
 
+    /// <summary>Returns the entry of an activation among <see cref="Placed"/>, or null.</summary>
+    public LocalListing? FindListing(string id) => Placed.TryGetValue(id, out var placed) ? new(placed.Log.Replica, placed.Activation.Epoch) : null;
+
     public void Add(Activation activation)
     {
         if (activation.IsPlain) _plain[activation] = true;
