@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 
 namespace ActorCluster.Grains.Hosting;
