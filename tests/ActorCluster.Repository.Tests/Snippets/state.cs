@@ -21,6 +21,25 @@ public sealed class WarehouseState
 
 /*class WarehouseGrain*/
 
+public interface IShelf : IGrain
+{
+    [ReadOnly]
+    Task<Product> GetProduct(string sku);
+
+    [ReadOnly]
+    Task<Product?> FindProduct(string sku);
+}
+
+public sealed class ShelfState
+{
+    public Dictionary<string, Product> Products { get; init; } = [];
+}
+
+public sealed class ShelfGrain : Grain<ShelfState>, IShelf
+{
+    /*FindProduct*/
+}
+
 public interface IArchive : IGrain
 {
     Task Add(string warehouse, long received);
