@@ -27,6 +27,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     /// <summary>Sampled keys of recent deletions whose surroundings have not been examined yet.</summary>
     readonly List<byte[]> _samples = [];
     readonly LiveBytes _live = new();
+    readonly ReusedValues _reused = new();
 
     // These three are the newest layer of changes (RowChanges).
     OrderedStore<byte[], ByteString, BytesOrder> _recent = new();
@@ -56,12 +57,22 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
 
     bool IsAllRecent => _below is { Files: null, InMemory.Count: 0 };
 
-    public bool TryGet(byte[] key, [MaybeNullWhen(false)] out ByteString value) =>
+    public bool TryGet(byte[] key, [MaybeNullWhen(false)] out ByteString value)
+    {
+        if (!TryBorrow(key, out value)) return false;
+        _reused.Freeze(value);
+        return true;
+    }
+
+    public bool TryBorrow(byte[] key, [MaybeNullWhen(false)] out ByteString value) =>
         _recent.TryGet(key, out value) || (!_removed.TryGet(key, out _) && _below.TryGet(key, out value));
+
+    public void SetCopy(byte[] key, ReadOnlySpan<byte> value) => Set(key, _reused.Copy(value, _recent.TryGet(key, out var old) ? old : null));
 
     public void Set(byte[] key, ByteString value)
     {
         var existed = _recent.Set(key, value, out var previous);
+        if (existed) _reused.Freeze(previous!);
         _recentBytes += existed ? value.Length - previous!.Length : OverheadBytes + key.Length + value.Length;
         _live.ChangeRecent(existed ? value.Length - previous!.Length : key.Length + value.Length);
         if (!existed && !IsAllRecent && _live.SampleWrite() is > 0 and var weight && !_removed.TryGet(key, out _)) CountReplaced(key, weight);
@@ -72,6 +83,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     {
         if (_recent.Remove(key, out var removed))
         {
+            _reused.Freeze(removed);
             _recentBytes -= OverheadBytes + key.Length + removed.Length;
             _live.ChangeRecent(-(key.Length + removed.Length));
         }
@@ -84,9 +96,9 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
         if (_samples.Count == MaxSamples) FindDeadRanges();
     }
 
-    public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => Current.Read(from, to, backwards);
+    public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => _reused.Freeze(Current.Read(from, to, backwards));
 
-    IEnumerable<Row> IRowReader.ReadToDelete(byte[] from, byte[]? to) => Current.ReadUncached(from, to);
+    IEnumerable<Row> IRowReader.ReadToDelete(byte[] from, byte[]? to) => _reused.Freeze(Current.ReadUncached(from, to));
 
     public IRowView Capture()
     {
@@ -154,7 +166,11 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
         if (_below.TryGet(key, out var replaced)) _live.Replace((long)weight * (key.Length + replaced.Length));
     }
 
-    RowChanges CaptureRecent() => new(_recent.Capture(), _removed.Capture(), _dead.Fork());
+    RowChanges CaptureRecent()
+    {
+        _reused.FreezeAll();
+        return new(_recent.Capture(), _removed.Capture(), _dead.Fork());
+    }
 
     RowLayers With(RowChanges recent) => _below with { InMemory = [recent, .. _below.InMemory] };
 
@@ -179,6 +195,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     {
         (_recent, _removed, _dead, _recentBytes) = (new(), new(), new(), 0);
         _samples.Clear();
+        _reused.FreezeAll();
         _live.Freeze();
     }
 

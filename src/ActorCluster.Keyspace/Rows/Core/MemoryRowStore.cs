@@ -10,13 +10,8 @@ sealed class MemoryRowStore : IRowStore
     /// <summary>The approximate size of a row, excluding its bytes: two arrays, the value object and its tree slot.</summary>
     const int OverheadBytes = 104;
 
-    /// <summary>The number of values that can be overwritten. It bounds the table, which <see cref="Bytes"/> does not count.</summary>
-    const int MaxUnseen = 1024;
-
     readonly OrderedStore<byte[], ByteString, BytesOrder> _rows = new();
-
-    /// <summary>The arrays of the values that can be overwritten. Invariant: no view has these values, and callers have only borrowed them.</summary>
-    readonly Dictionary<ByteString, byte[]> _unseen = new(ReferenceEqualityComparer.Instance);
+    readonly ReusedValues _reused = new();
 
     public long Bytes { get; private set; }
 
@@ -25,46 +20,33 @@ sealed class MemoryRowStore : IRowStore
     public bool TryGet(byte[] key, [MaybeNullWhen(false)] out ByteString value)
     {
         if (!_rows.TryGet(key, out value)) return false;
-        Freeze(value);
+        _reused.Freeze(value);
         return true;
     }
 
     bool IRowStore.TryBorrow(byte[] key, [MaybeNullWhen(false)] out ByteString value) => _rows.TryGet(key, out value);
 
-    void IRowStore.SetCopy(byte[] key, ReadOnlySpan<byte> value)
-    {
-        var array = _rows.TryGet(key, out var previous) ? _unseen.GetValueOrDefault(previous) : null;
-
-        // A little spare capacity lets the value change its length.
-        var spare = value.Length / 64;
-        if (array is null || array.Length < value.Length || array.Length > value.Length + (2 * spare))
-            array = GC.AllocateUninitializedArray<byte>(value.Length + spare);
-        value.CopyTo(array);
-        var copy = UnsafeByteOperations.UnsafeWrap(array.AsMemory(0, value.Length));
-        Set(key, copy);
-        if (_unseen.Count == MaxUnseen) _unseen.Clear();
-        _unseen[copy] = array;
-    }
+    void IRowStore.SetCopy(byte[] key, ReadOnlySpan<byte> value) => Set(key, _reused.Copy(value, _rows.TryGet(key, out var old) ? old : null));
 
     public void Set(byte[] key, ByteString value)
     {
         var existed = _rows.Set(key, value, out var previous);
-        if (existed) Freeze(previous!);
+        if (existed) _reused.Freeze(previous!);
         Bytes += existed ? value.Length - previous!.Length : OverheadBytes + key.Length + value.Length;
     }
 
     public void Remove(byte[] key)
     {
         if (!_rows.Remove(key, out var previous)) return;
-        Freeze(previous);
+        _reused.Freeze(previous);
         Bytes -= OverheadBytes + key.Length + previous.Length;
     }
 
-    public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => Read(_rows.Look(), from, to, backwards, live: this);
+    public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => Read(_rows.Look(), from, to, backwards, _reused);
 
     public IRowView Capture()
     {
-        _unseen.Clear();
+        _reused.FreezeAll();
         return new View(_rows.Capture());
     }
 
@@ -78,14 +60,8 @@ sealed class MemoryRowStore : IRowStore
     internal static long Estimate(OrderedStore<byte[], ByteString, BytesOrder>.View rows, byte[] from, byte[]? to) =>
         rows.EstimateSum(from, to, static (key, value) => OverheadBytes + key.Length + value.Length);
 
-    /// <summary>Keeps a value from ever being overwritten.</summary>
-    void Freeze(ByteString value)
-    {
-        if (_unseen.Count > 0) _unseen.Remove(value);
-    }
-
     static IEnumerable<Row> Read(
-        OrderedStore<byte[], ByteString, BytesOrder>.View rows, byte[] from, byte[]? to, bool backwards, MemoryRowStore? live = null)
+        OrderedStore<byte[], ByteString, BytesOrder>.View rows, byte[] from, byte[]? to, bool backwards, ReusedValues? live = null)
     {
         var found = !backwards ? rows.From(from) : to is null ? rows.Downwards() : rows.Below(to);
         foreach (var (key, value) in found)
