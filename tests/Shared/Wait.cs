@@ -45,6 +45,17 @@ public static class Wait
         return value;
     }
 
+    /// <summary>Collects garbage until none of some objects is alive.</summary>
+    public static Task UntilCollectedAsync(params WeakReference[] objects) => UntilAsync(
+        async () =>
+        {
+            // Collections in quick succession would stall the nodes of other tests.
+            await Task.Delay(250);
+            GC.Collect();
+            return !objects.Any(reference => reference.IsAlive);
+        },
+        () => string.Join(", ", objects.Select(reference => reference.Target?.GetType().Name ?? "collected")));
+
     static string? Format(object? value) =>
         value is IEnumerable items and not string ? string.Join(", ", items.Cast<object>()) : value?.ToString();
 }

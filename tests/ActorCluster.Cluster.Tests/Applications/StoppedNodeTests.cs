@@ -26,15 +26,7 @@ public sealed class StoppedNodeTests
         await UseClusterAsync(hasApplicationNode, TimeProvider.System);
         var parts = await UseClusterAsync(hasApplicationNode, TimeProvider.System);
 
-        await UntilAsync(
-            async () =>
-            {
-                // Collections in quick succession would stall the nodes of other tests.
-                await Task.Delay(250);
-                GC.Collect();
-                return !parts.Any(part => part.IsAlive);
-            },
-            () => string.Join(", ", parts.Select(part => part.Target?.GetType().Name ?? "collected")));
+        await UntilCollectedAsync(parts);
     }
 
     /// <summary>Starts a cluster, uses its features, stops it, and returns the main parts of its nodes.</summary>

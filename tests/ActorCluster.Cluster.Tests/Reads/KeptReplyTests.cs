@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Cluster.Tests.Access;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 
@@ -47,14 +48,7 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
         await Showcase.SetPrice(1);
 
         // A busy replica or a new leader needs turns, so a slow machine may need several rounds.
-        await UntilAsync(CountTurnsAsync, turns => turns is > 0 and < Calls / 4);
-
-        async Task<long> CountTurnsAsync()
-        {
-            var before = (long)await Showcase.CountTurns();
-            await Task.WhenAll(Enumerable.Range(0, Calls).Select(_ => Showcase.Price()));
-            return (long)await Showcase.CountTurns() - before;
-        }
+        await UntilAsync(() => CountTurnsAsync(Showcase, Calls), turns => turns is > 0 and < Calls / 4);
     }
 
     [Theory]
@@ -191,6 +185,33 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
         }
     }
 
+    [Fact]
+    public async Task A_kept_reply_does_not_keep_its_ended_activation_alive()
+    {
+        await using var cluster = await InProcessCluster.StartWithDefaultsAsync(1, partitions: 1, Shop.AddKinds, time: new TimeWithoutSweeps());
+        var node = cluster.Nodes[0];
+        var showcase = node.Grains.Showcase(_identity);
+        await showcase.SetPrice(1);
+        await UntilAsync(() => CountTurnsAsync(showcase, calls: 10), turns => turns is > 0 and < 10);
+        await showcase.Track();
+
+        await node.Repair.DeactivateAsync("showcase", _identity, Soon);
+
+        // Proto.Actor keeps an actor's last message, so the host refers to the activation that ended last.
+        await node.Grains.Showcase(Other).SetPrice(1);
+        await node.Repair.DeactivateAsync("showcase", Other, Soon);
+
+        await UntilCollectedAsync(ShowcaseGrain.Tracked[_identity]);
+    }
+
+    /// <summary>Calls a getter concurrently, and returns how many turns the activation has had meanwhile.</summary>
+    static async Task<long> CountTurnsAsync(IShowcase showcase, int calls)
+    {
+        var before = (long)await showcase.CountTurns();
+        await Task.WhenAll(Enumerable.Range(0, calls).Select(_ => showcase.Price()));
+        return (long)await showcase.CountTurns() - before;
+    }
+
     /// <summary>Runs a check three times in each of several workers, so that the later calls can get a kept reply.</summary>
     static Task RepeatAsync(int workers, Func<Task> check) => Task.WhenAll(Enumerable.Range(0, workers).Select(async _ =>
     {
@@ -282,5 +303,12 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
             await Client.DisposeAsync();
             await _cluster.DisposeAsync();
         }
+    }
+
+    /// <summary>The system clock, on which the budget never releases an unused reply. That would also release whatever the reply refers to.</summary>
+    sealed class TimeWithoutSweeps : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            System.CreateTimer(callback, state, period == LiveStateBudget.SweepInterval ? Timeout.InfiniteTimeSpan : dueTime, period);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Serialization;
 using ActorCluster.Grains;
 
@@ -20,6 +21,10 @@ public interface IShowcase : IGrain
     /// <summary>Returns the number of turns that the activation has had.</summary>
     [ReadOnly]
     Task<ulong> CountTurns();
+
+    /// <summary>Adds the grain's instance to <see cref="ShowcaseGrain.Tracked"/>.</summary>
+    [ReadOnly]
+    Task Track();
 
     Task SetPrice(int price);
 
@@ -61,6 +66,8 @@ public sealed class ShowcaseState
 
 public sealed class ShowcaseGrain : Grain<ShowcaseState>, IShowcase
 {
+    public static ConcurrentDictionary<string, WeakReference> Tracked { get; } = new(StringComparer.Ordinal);
+
     public Task<int> Price() => Task.FromResult(State.Price);
 
     public Task<int> PriceInOrder() => Task.FromResult(State.Price);
@@ -70,6 +77,12 @@ public sealed class ShowcaseGrain : Grain<ShowcaseState>, IShowcase
     public Task<long> Age() => Task.FromResult(State.Age);
 
     public Task<ulong> CountTurns() => Task.FromResult(Turn.Current!.Number);
+
+    public Task Track()
+    {
+        Tracked[Identity] = new WeakReference(this);
+        return Task.CompletedTask;
+    }
 
     public Task SetPrice(int price)
     {
