@@ -1,6 +1,5 @@
 using System.Globalization;
 using ActorCluster.Client;
-using ActorCluster.Links;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Odometers;
 using Xunit.Abstractions;
@@ -113,8 +112,6 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     /// <summary>Injects each fault at the first node while a client and all nodes have enough reads in flight to confirm them.</summary>
     async Task RunBusyReadersAsync(int hosts)
     {
-        // After this many reads, a caller whose condition has failed confirms its own reads again.
-        const int ReadsToResume = ReadVerifier.CallsAfterFailure * 3 / 2;
         using var cluster = await ProcessCluster.StartAsync(
             _network, hosts, partitions: hosts, host => [.. OptionsOf(host), "--replication-factor", $"{hosts}"], Programs.Dll("PurseNode"));
         await using var reader = await ActorClusterClient.ConnectAsync(cluster.Addresses);
@@ -129,14 +126,14 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
         foreach (var fault in Enum.GetValues<Fault>())
         {
             await cluster.BalanceLeadersAsync();
-            await load.WaitForReadsAsync(ReadsToResume);
+            await load.WaitForReadsAsync(OdometerLoad.ReadsToResume);
             await InjectAsync(cluster, fault, host: 0);
             await load.WaitForWritesAsync();
             _network.Heal();
             await cluster.RestoreAsync();
         }
 
-        await load.WaitForReadsAsync(ReadsToResume);
+        await load.WaitForReadsAsync(OdometerLoad.ReadsToResume);
         await load.StopAsync();
         output.WriteLine(load.Summary);
     }

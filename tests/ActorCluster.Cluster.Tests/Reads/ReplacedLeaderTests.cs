@@ -1,5 +1,4 @@
 using System.Net;
-using ActorCluster.Links;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Testing.Odometers;
@@ -14,9 +13,6 @@ namespace ActorCluster.Cluster.Tests.Reads;
 public sealed class ReplacedLeaderTests(ITestOutputHelper output)
 {
     const string LongRun = "NETWORK_ROUNDS";
-
-    /// <summary>After this many reads, a caller whose condition has failed confirms its own reads again.</summary>
-    const int ReadsToResume = ReadVerifier.CallsAfterFailure * 3 / 2;
 
     /// <summary>The faults strike the leader of this identity.</summary>
     static readonly string Identity = OdometerLoad.Identities[0];
@@ -33,7 +29,7 @@ public sealed class ReplacedLeaderTests(ITestOutputHelper output)
         using var load = new OdometerLoad();
         var readers = await ConnectReadersAsync(cluster);
         await load.AdvanceAllAsync(cluster.Members[0].Grains);
-        await Task.WhenAll(readers.Select(reader => load.ReadAsync(reader.Key, reader.Value, ReadsToResume)));
+        await Task.WhenAll(readers.Select(reader => load.ReadAsync(reader.Key, reader.Value, OdometerLoad.ReadsToResume)));
 
         var minority = await FindMinorityAsync(cluster, replicas);
         cluster.Freeze(minority);
@@ -98,7 +94,7 @@ public sealed class ReplacedLeaderTests(ITestOutputHelper output)
         foreach (var (name, reader) in await ConnectReadersAsync(cluster)) load.StartReader(name, reader);
         foreach (var (freezes, separates) in new[] { (true, true), (false, true), (true, false) })
         {
-            await load.WaitForReadsAsync(ReadsToResume);
+            await load.WaitForReadsAsync(OdometerLoad.ReadsToResume);
             var minority = await FindMinorityAsync(cluster, replicas);
             if (freezes) cluster.Freeze(minority);
             if (separates) cluster.Separate(minority);
@@ -106,7 +102,7 @@ public sealed class ReplacedLeaderTests(ITestOutputHelper output)
             cluster.Heal(minority);
         }
 
-        await load.WaitForReadsAsync(ReadsToResume);
+        await load.WaitForReadsAsync(OdometerLoad.ReadsToResume);
         await load.StopAsync();
         output.WriteLine($"{members} members with {replicas} replicas: {load.Summary}");
     }

@@ -5,19 +5,18 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.Compatibility.Tests.Fixture;
 
-/// <summary>Three members whose program can be replaced, their application nodes, and the client processes that put load on them.</summary>
+/// <summary>Members whose program can be replaced, their application nodes, and the client processes that put load on them.</summary>
 /// <param name="directory">Holds the data directories.</param>
 /// <param name="output">Receives the steps of the test and the logs of the nodes.</param>
 /// <param name="settings">Additional arguments for every node.</param>
 sealed class ApplicationCluster(string directory, ITestOutputHelper output, params string[] settings) : IAsyncDisposable
 {
+    /// <summary>The default number of members.</summary>
     public const int Size = 3;
 
     /// <summary>The limit for every wait. Only a failing test reaches it.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
-    readonly string[] _addresses = Ports.TakeAddresses(Size);
-    readonly string[] _httpAddresses = Ports.TakeAddresses(Size);
     readonly List<ApplicationProcess> _nodes = [];
     readonly Dictionary<string, ApplicationProcess> _applicationNodes = [];
     readonly List<LoadClient> _clients = [];
@@ -26,22 +25,30 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     /// <summary>Gets how many operations each client completes after each step.</summary>
     public int OperationsPerStep { get; init; } = 150;
 
+    public int Members { get; init; } = Size;
+
+    public string[] Addresses => field ??= Ports.TakeAddresses(Members);
+
+    public string[] HttpAddresses => field ??= Ports.TakeAddresses(Members);
+
     public ActorClusterClient Client => _operator!;
 
     public AdminClient Admin => _operator!.Admin;
 
-    string Seeds => string.Join(',', _addresses);
+    string Seeds => string.Join(',', Addresses);
+
+    public static string NameOf(int node) => $"n{node + 1}";
 
     public async Task StartAsync(string assembly)
     {
-        for (var node = 0; node < Size; node++) _nodes.Add(StartNode(node, assembly));
+        for (var node = 0; node < Members; node++) _nodes.Add(StartNode(node, assembly));
         foreach (var node in _nodes) await node.WaitUntilServingAsync("health");
-        _operator = await ActorClusterClient.ConnectAsync(_addresses, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
+        _operator = await ActorClusterClient.ConnectAsync(Addresses, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
     }
 
     public async Task<LoadClient> StartLoadAsync(string assembly)
     {
-        var client = new LoadClient(_clients.Count + 1, assembly, _addresses);
+        var client = new LoadClient(_clients.Count + 1, assembly, Addresses);
         _clients.Add(client);
         await client.WaitUntilServingAsync();
         await client.WaitForOperationsAsync(OperationsPerStep);
@@ -93,7 +100,7 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     /// <summary>Waits until every member reports that exactly these application nodes are attached, and that they run grains for it.</summary>
     public Task WaitForGuestsAsync(params string[] names) => Eventually.HoldsAsync(Timeout, async () =>
     {
-        foreach (var address in _addresses)
+        foreach (var address in Addresses)
         {
             var nodes = (await Admin.DeploymentAsync(address)).Nodes.Where(node => node.IsApplicationNode).ToList();
             if (!nodes.Select(node => node.Name).SequenceEqual(names) || nodes.Exists(node => node.Guests == 0))
@@ -106,6 +113,8 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     public Task WaitForProgressAsync() =>
         Task.WhenAll(_clients.Where(client => !client.IsStopped).Select(client => client.WaitForOperationsAsync(OperationsPerStep)));
 
+    public void Signal(int node, int signal) => _nodes[node].Signal(signal);
+
     /// <summary>Kills a node without warning, starts it again when another one reports the loss, and waits until the cluster is healthy.</summary>
     public async Task KillAndRestartAsync(int node, string assembly, params string[] moreSettings)
     {
@@ -113,7 +122,7 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
         output.WriteLine(_nodes[node].Log);
         await Eventually.HoldsAsync(Timeout, async () =>
         {
-            using var health = await _nodes[(node + 1) % Size].Http.GetAsync("health/cluster");
+            using var health = await _nodes[(node + 1) % Members].Http.GetAsync("health/cluster");
             return health.IsSuccessStatusCode ? $"the cluster is reported as healthy without {NameOf(node)}" : null;
         });
         await (_nodes[node] = StartNode(node, assembly, moreSettings)).WaitUntilServingAsync("health");
@@ -146,18 +155,16 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
         if (_operator is not null) await _operator.DisposeAsync();
     }
 
-    static string NameOf(int node) => $"n{node + 1}";
-
     static string? LabelOf(string assembly) =>
         assembly == Checkout.Current.StandaloneNode ? "the standalone node" : Path.GetFileName(Path.GetDirectoryName(assembly));
 
     ApplicationProcess StartNode(int node, string assembly, params string[] moreSettings) => new(
         NameOf(node),
         assembly,
-        _httpAddresses[node],
+        HttpAddresses[node],
         [.. settings, .. moreSettings],
         [
-            ("Name", NameOf(node)), ("Listen", _addresses[node]), ("Http", _httpAddresses[node]), ("Seeds", Seeds), ("Expect", $"{Size}"),
+            ("Name", NameOf(node)), ("Listen", Addresses[node]), ("Http", HttpAddresses[node]), ("Seeds", Seeds), ("Expect", $"{Members}"),
             ("Partitions", "6"), ("DataDirectory", Path.Combine(directory, NameOf(node))), ("SnapshotEntries", "500"), ("LeaderBalanceAfter", "1s"),
         ]);
 }

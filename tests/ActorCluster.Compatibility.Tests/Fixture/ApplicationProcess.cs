@@ -63,10 +63,12 @@ sealed class ApplicationProcess : IDisposable
         },
         () => Log);
 
+    public void Signal(int signal) => Signals.Send(_process.Id, signal);
+
     /// <summary>Sends SIGTERM, as a deployment does, and waits for a clean exit.</summary>
     public async Task StopAsync()
     {
-        Signals.Send(_process.Id, Signals.Terminate);
+        Signal(Signals.Terminate);
         await _process.WaitForExitAsync().WaitAsync(ApplicationCluster.Timeout);
         Assert.True(_process.ExitCode == 0, $"{_name} exited with {_process.ExitCode}:\n{Log}");
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Links;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Testing.Odometers;
@@ -12,6 +13,9 @@ sealed class OdometerLoad : IDisposable
     /// <summary>The calls that each reader has in flight, which is well above the number from which a caller confirms its own reads.</summary>
     public const int InFlight = 32;
 
+    /// <summary>After this many reads, a caller whose condition has failed confirms its own reads again.</summary>
+    public const int ReadsToResume = ReadVerifier.CallsAfterFailure * 3 / 2;
+
     const string Writer = "the writer";
 
     /// <summary>Most reads between two writes of an odometer can get a kept reply.</summary>
@@ -21,6 +25,7 @@ sealed class OdometerLoad : IDisposable
     readonly ConcurrentDictionary<string, int> _successes = new(StringComparer.Ordinal);
     readonly ConcurrentQueue<string> _wrong = new();
     readonly ConcurrentQueue<string> _failures = new();
+    readonly List<string> _readers = [];
     readonly List<Task> _workers = [];
     volatile bool _isStopped;
 
@@ -54,14 +59,17 @@ sealed class OdometerLoad : IDisposable
         Start(Writer, workers: 1, WriteInterval, number => AdvanceAsync(caller, _odometers[number % _odometers.Length]));
 
     /// <summary>Reads until the load stops. Each worker makes at most one call per interval, if one is given.</summary>
-    public void StartReader(string name, Reader reader, int workers = InFlight, TimeSpan? interval = null) =>
+    public void StartReader(string name, Reader reader, int workers = InFlight, TimeSpan? interval = null)
+    {
+        _readers.Add(name);
         Start(name, workers, interval, number => ReadOnceAsync(name, reader, number));
+    }
 
     /// <summary>Waits until the writer has advanced every odometer again.</summary>
     public Task WaitForWritesAsync() => WaitForAsync(Writer, _odometers.Length + 1);
 
-    /// <summary>Waits until a number of further calls of every reader have succeeded.</summary>
-    public Task WaitForReadsAsync(int reads) => Task.WhenAll(_successes.Keys.Where(name => name != Writer).Select(name => WaitForAsync(name, reads)));
+    /// <summary>Waits until a number of further calls of every started reader have succeeded.</summary>
+    public Task WaitForReadsAsync(int reads) => Task.WhenAll(_readers.Select(name => WaitForAsync(name, reads)));
 
     public void AssertNoWrongRead() =>
         Assert.True(_wrong.IsEmpty, $"{_wrong.Count} calls returned a wrong value:\n{string.Join('\n', _wrong.DistinctBy(Source).Take(10))}");
