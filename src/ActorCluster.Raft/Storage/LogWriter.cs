@@ -39,6 +39,9 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
     /// <summary>The maximum number of times that a batch yields to other work.</summary>
     const int MaxYields = 4;
 
+    /// <summary>How often a batch offers its processor to other threads.</summary>
+    const int ProcessorYields = 2;
+
     readonly INodeLog _log;
     readonly TimeProvider _time;
     readonly LogWriterOptions _options;
@@ -76,6 +79,9 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
 
     /// <summary>The time at which the last batch started.</summary>
     long _batchAt;
+
+    /// <summary>The part of the last <see cref="YieldProcessor"/> that no batch has accounted for yet.</summary>
+    TimeSpan _yieldDebt;
 
     volatile bool _isResting;
 
@@ -132,6 +138,9 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
     /// <summary>Gets the action that queues a work item behind the runnable actors.</summary>
     internal Action<IThreadPoolWorkItem> QueueBehindOthers { get; init; } = static work =>
         ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+
+    /// <summary>Gets the action that lets the runnable threads of any process use this thread's processor.</summary>
+    internal Action OfferProcessor { get; init; } = static () => Thread.Yield();
 
     /// <summary>Gets a value that indicates whether the writer is waiting for <see cref="LogWriterOptions.SyncInterval"/> to elapse.</summary>
     internal bool IsResting => _isResting;
@@ -222,7 +231,12 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
                 Monitor.Wait(_gate);
             }
 
-            if (!hasRested) Gather();
+            if (!hasRested)
+            {
+                Gather();
+                YieldProcessor();
+            }
+
             _batchAt = _time.GetTimestamp();
             (_queue, _taken) = (_taken, _queue);
             (_purging, _purge) = (_purge, null);
@@ -253,9 +267,9 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
 
     /// <summary>
     /// Yields to runnable actors for as long as they add writes. As many writes as in a recent batch are likely to arrive again at about the same
-    /// time, each from a different group. Yielding costs no time if no actor is runnable, and takes none from other processes on a busy machine. A
-    /// single writer never waits, because batches of one write predict no further writes. A blocked thread pool, perhaps blocked by callers that are
-    /// waiting for this log, delays the writer once, by <see cref="MostGathering"/>.
+    /// time, each from a different group. Yielding costs no time if no actor is runnable. A single writer never waits, because batches of one write
+    /// predict no further writes. A blocked thread pool, perhaps blocked by callers that are waiting for this log, delays the writer once, by
+    /// <see cref="MostGathering"/>.
     /// </summary>
     void Gather()
     {
@@ -266,6 +280,25 @@ sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
         QueueBehindOthers(this);
         while (_steppedBack && !_stopping && _time.GetElapsedTime(began) < MostGathering && Monitor.Wait(_gate, MostGathering)) continue;
         _steppedBack = false;
+    }
+
+    /// <summary>
+    /// Lets other threads run first if all processors are busy, because a sync is then worth sharing. The operating system would prefer this thread,
+    /// which has just woken. Threads that compute can keep the processor for long, so the next batches do not yield until the delay averages at
+    /// most <see cref="MostGathering"/>.
+    /// </summary>
+    void YieldProcessor()
+    {
+        _yieldDebt -= MostGathering;
+        if (_yieldDebt > TimeSpan.Zero) return;
+        _yieldDebt = TimeSpan.Zero;
+        if (_expectedWrites <= 1 || _queue.Count == 0 || _queuedBytes >= _options.MaxBatchBytes || _stopping) return;
+
+        var began = _time.GetTimestamp();
+        Monitor.Exit(_gate);
+        for (var i = 0; i < ProcessorYields; i++) OfferProcessor();
+        Monitor.Enter(_gate);
+        _yieldDebt = _time.GetElapsedTime(began);
     }
 
     /// <summary>Runs after the previously runnable actors, and either wakes the writer or yields again.</summary>

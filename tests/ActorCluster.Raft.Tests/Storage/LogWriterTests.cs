@@ -251,12 +251,58 @@ public class LogWriterTests
     }
 
     [Fact]
+    public async Task Writes_that_arrive_while_other_threads_use_the_processor_join_the_batch()
+    {
+        var log = new HeldLog();
+        Action? other = null;
+        using var writer = new LogWriter(log, time: new ManualTime()) { OfferProcessor = () => Interlocked.Exchange(ref other, null)?.Invoke() };
+        await WriteTogetherAsync(writer, log, writes: 2);
+        var second = Completion();
+        other = () => writer.Submit(Append(G1, Entries(4, 4, 1)), second.SetResult);
+
+        writer.Submit(Append(G1, Entries(3, 3, 1)), () => { });
+
+        await second.Task.WaitAsync(Hang);
+        Assert.Equal([1, 2, 2], log.Batches);
+    }
+
+    [Fact]
+    public async Task Threads_that_keep_the_processor_delay_only_a_share_of_the_batches()
+    {
+        const int Batches = 40;
+        var (log, time) = (new HeldLog(), new ManualTime());
+        var began = time.GetTimestamp();
+        ulong index = 2;
+        using var writer = new LogWriter(log, time: time) { OfferProcessor = () => time.Advance(TimeSpan.FromMilliseconds(10)) };
+        await WriteTogetherAsync(writer, log, writes: 2);
+
+        // The writes of each batch are submitted on the writer's thread, so they always arrive together.
+        var last = Completion();
+        writer.Submit(Append(G1, Entries(++index, index, 1)), SubmitPair);
+        await last.Task.WaitAsync(Hang);
+
+        Assert.InRange(time.GetElapsedTime(began), Batches * writer.MostGathering / 2, (Batches + 10) * writer.MostGathering);
+
+        void SubmitPair()
+        {
+            writer.Submit(Append(G1, Entries(++index, index, 1)), () => { });
+            writer.Submit(Append(G1, Entries(++index, index, 1)), index < 2 * Batches ? SubmitPair : last.SetResult);
+        }
+    }
+
+    [Fact]
     public async Task A_single_writer_is_never_delayed()
     {
         var log = new HeldLog();
         var others = new BlockingCollection<IThreadPoolWorkItem>();
         var options = new LogWriterOptions { SyncInterval = Interval };
-        using var writer = new LogWriter(log, options, new ManualTime()) { QueueBehindOthers = others.Add, MostGathering = Hang };
+        var offers = 0;
+        using var writer = new LogWriter(log, options, new ManualTime())
+        {
+            QueueBehindOthers = others.Add,
+            OfferProcessor = () => offers++,
+            MostGathering = Hang,
+        };
         for (ulong i = 1; i <= 20; i++)
         {
             var durable = Completion();
@@ -265,7 +311,7 @@ public class LogWriterTests
         }
 
         Assert.All(log.Batches, count => Assert.Equal(1, count));
-        Assert.Equal(20, log.Syncs);
+        Assert.Equal((20, 0), (log.Syncs, offers));
         Assert.Empty(others);
     }
 
