@@ -18,11 +18,14 @@ sealed class Link
     readonly LinkOptions _options;
     readonly TimeProvider _time;
     readonly NodeLinks _links;
+    readonly SendQueue _queue;
     readonly RequestChannel _channel;
+    readonly ulong _channelId = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
     readonly CancellationTokenSource _closing = new();
     readonly Task _running;
     volatile TaskCompletionSource? _pause;
     volatile TaskCompletionSource? _missed;
+    volatile CancellationTokenSource? _connection;
     long _usedAt;
 
     public Link(string address, LinkCaller caller, LinkOptions options, TimeProvider time, NodeLinks links)
@@ -32,13 +35,18 @@ sealed class Link
         _options = options;
         _time = time;
         _links = links;
-        _channel = new RequestChannel(address, new SendQueue(options, readStamp: () => links.ReadStamp()), links.Reads);
+        _queue = new SendQueue(options, readStamp: () => links.ReadStamp());
+        _channel = new RequestChannel(address, _queue, links.Reads);
+        links.Channels[_channelId] = _channel;
         _usedAt = time.GetTimestamp();
         _running = Task.Run(RunAsync);
     }
 
     /// <summary>Whether the link has been unused for <see cref="LinkOptions.Idle"/> and has nothing queued or in flight.</summary>
     public bool IsIdle => _channel.IsEmpty && _time.GetElapsedTime(Volatile.Read(ref _usedAt)) >= _options.Idle;
+
+    /// <summary>Gets a token that is canceled if the current connection loses messages, or null if the link is not connected.</summary>
+    public CancellationToken? Loss => _connection?.Token;
 
     /// <summary>Returns why the link is down, or null. A link reconnects only on demand, so this also requests another attempt.</summary>
     public string? CheckDown()
@@ -66,6 +74,9 @@ sealed class Link
 
         return _channel.AskAsync(message, continuesInline, attempt, ct);
     }
+
+    /// <inheritdoc cref="SendQueue.TryAddToNextFrame"/>
+    public bool TryAddToNextFrame(LinkMessage message) => _queue.TryAddToNextFrame(message);
 
     /// <summary>Requests the peer's stamp, unless the link is down.</summary>
     public void Ping(ulong number)
@@ -117,6 +128,7 @@ sealed class Link
         }
 
         GoDown($"the link to {_address} was closed", tell: false);
+        _links.Channels.TryRemove(_channelId, out _);
     }
 
     /// <returns>The reason why the connection ended.</returns>
@@ -125,7 +137,7 @@ sealed class Link
         LinkConnection connection;
         try
         {
-            connection = await _caller.ConnectAsync(_address, _closing.Token).ConfigureAwait(false);
+            connection = await _caller.ConnectAsync(_address, _closing.Token, channel: _channelId).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -142,7 +154,10 @@ sealed class Link
                 _links.Report(new LinkChange(_address, IsUp: true, ""));
             }
 
+            var loss = _connection = new CancellationTokenSource();
             var error = await _channel.RunAsync(connection.Requests, connection.Answers, _closing.Token).ConfigureAwait(false);
+            _connection = null;
+            if (!_closing.IsCancellationRequested || !_queue.IsEmpty) _ = loss.CancelAsync();
             var why = $"the connection to {_address} was lost: {(error is null ? "the peer closed it" : _caller.Explain(error))}";
             _channel.AbandonSent(why);
             return why;

@@ -13,7 +13,7 @@ sealed class LinkCaller(LinkOptions options, Func<LinkGreeting> greeting, TimePr
     /// <summary>
     /// Connects and performs the handshake. A peer that accepts but does not respond fails after <see cref="LinkOptions.ConnectTimeout"/>.
     /// </summary>
-    public async Task<LinkConnection> ConnectAsync(string address, CancellationToken ct, bool isReversed = false)
+    public async Task<LinkConnection> ConnectAsync(string address, CancellationToken ct, bool isReversed = false, ulong channel = 0)
     {
         using var timeout = new CancellationTokenSource(options.ConnectTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -21,6 +21,7 @@ sealed class LinkCaller(LinkOptions options, Func<LinkGreeting> greeting, TimePr
         try
         {
             var own = new LinkGreeting(greeting()) { IsReversed = isReversed };
+            if (own.Address.Length > 0) own.Channel = channel;
             if (options.SecretFor?.Invoke(address) is { } secret) own.Token = secret;
             if (options.IsDirect && await DirectDialer.TryConnectAsync(address, own, options, either.Token).ConfigureAwait(false) is { } direct)
                 return direct;

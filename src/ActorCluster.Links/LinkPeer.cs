@@ -22,6 +22,9 @@ sealed record LinkPeer(string Address, string SystemId, EndPoint? Caller, X509Ce
     /// <summary>Gets whether the peer is an application node that receives requests on this connection.</summary>
     internal bool IsReversed { get; init; }
 
+    /// <summary>Gets the number under which a member takes responses on this node's own link to it, or 0 if it takes none there.</summary>
+    internal ulong Channel { get; init; }
+
     /// <summary>Gets whether the peer runs grains, and may therefore speak for their turns.</summary>
     internal bool RunsGrains => IsNode || IsApplication;
 
@@ -39,9 +42,9 @@ sealed record LinkPeer(string Address, string SystemId, EndPoint? Caller, X509Ce
 
     public override string ToString() => IsNode ? Address : $"{(IsApplication ? "application node" : "client")} {SystemId} at {Caller}";
 
-    /// <summary>Returns this peer as an application node, if its greeting says that it is one.</summary>
+    /// <summary>Returns this peer with what its greeting says about a member's channel or an application node.</summary>
     internal LinkPeer With(LinkGreeting greeting) => IsNode || greeting.ApplicationSecret.Length != ApplicationAddress.SecretBytes
-        ? this
+        ? this with { Channel = IsNode ? greeting.Channel : 0 }
         : this with
         {
             Application = ApplicationAddress.Of(ApplicationAddress.UidOf(greeting.ApplicationSecret.Span)),

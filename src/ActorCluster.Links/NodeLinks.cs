@@ -68,6 +68,9 @@ sealed class NodeLinks : IPingedNodes, IAsyncDisposable
     /// <summary>Gets or sets the function that returns what is wrong with an application node's response to a request, or null.</summary>
     internal Func<LinkMessage, LinkMessage, string?> CheckResponse { get; set; } = static (_, _) => null;
 
+    /// <summary>Gets the requesting end of each link, by the number in its greeting.</summary>
+    internal ConcurrentDictionary<ulong, RequestChannel> Channels { get; } = new();
+
     /// <summary>Gets the count of the inbound connections.</summary>
     internal ConnectionLimit Connections { get; }
 
@@ -242,12 +245,12 @@ sealed class NodeLinks : IPingedNodes, IAsyncDisposable
         _bulk.GetValueOrDefault(peer.Address)?.TryNow();
     }
 
+    /// <summary>Returns the bulk link to an address if it exists.</summary>
+    internal Link? FindBulk(string address) => _bulk.TryGetValue(address, out var link) ? link : null;
+
     internal void Report(LinkChange change) => Changed?.Invoke(change);
 
-    void IPingedNodes.Ping(string address, ulong number)
-    {
-        if (_bulk.TryGetValue(address, out var link)) link.Ping(number);
-    }
+    void IPingedNodes.Ping(string address, ulong number) => FindBulk(address)?.Ping(number);
 
     void IPingedNodes.PingAll(ulong number)
     {

@@ -47,9 +47,10 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
     public async Task DispatchAsync(
         LinkPeer peer, int reviews, IAsyncStreamReader<LinkFrame> requestStream, IAsyncStreamWriter<LinkFrame> responseStream, CancellationToken ct)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var answers = new SendQueue(options, peer.IsNode ? null : options.Responses, () => links.ReadStamp());
-        var writing = answers.WriteAsync(responseStream, over.Token);
+        var queue = new SendQueue(options, peer.IsNode ? null : options.Responses);
+        using var responder = new Responder(links, peer, queue);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct, responder.Loss);
+        var writing = queue.WriteAsync(responseStream, over.Token);
         try
         {
             while (await requestStream.MoveNext(over.Token).ConfigureAwait(false))
@@ -61,14 +62,13 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
                 }
 
                 var frame = requestStream.Current;
+                if (frame.Ping > 0) responder.SendStamp(frame.Ping);
                 for (var i = 0; i < frame.Messages.Count; i++)
                 {
                     // Only a member votes.
                     if (peer.IsNode) frame.Messages[i].Stamp = frame.Stamp;
-                    Receive(peer, frame.Messages[i], answers);
+                    Receive(peer, frame.Messages[i], responder);
                 }
-
-                answers.Ping(frame.Ping);
             }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or RpcException or InvalidOperationException)
@@ -79,7 +79,6 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
         {
             await over.CancelAsync().ConfigureAwait(false);
             await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            answers.Close();
         }
     }
 
@@ -117,11 +116,18 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
     }
 
     /// <summary>Dispatches one message. A failure is reported to the requester, if any, and does not affect other messages.</summary>
-    void Receive(LinkPeer peer, LinkMessage message, SendQueue answers)
+    void Receive(LinkPeer peer, LinkMessage message, Responder responder)
     {
+        if (message.Channel != 0)
+        {
+            // The channel is unknown if its link has closed, or belonged to an earlier process at this address.
+            if (peer.IsNode && links.Channels.TryGetValue(message.Channel, out var channel)) channel.Receive(message);
+            return;
+        }
+
         if (message.Question != 0)
         {
-            Answer(peer, message, answers);
+            Answer(peer, message, responder);
             return;
         }
 
@@ -135,12 +141,14 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
         }
     }
 
-    void Answer(LinkPeer peer, LinkMessage question, SendQueue answers)
+    void Answer(LinkPeer peer, LinkMessage question, Responder responder)
     {
-        var request = new IncomingRequest(peer, answers, question.Question, RequestSizes.OfRemote(question));
+        // The caller of a grain relies on no order of the responses. Its retry avoids the other link, which may be losing them silently.
+        var mayShare = question.GrainRequest is { Call.Repeated: false };
+        var request = new IncomingRequest(peer, responder, question.Question, RequestSizes.OfRemote(question), mayShare);
         if (request.Bytes > 0 && options.Questions?.TryTake(request.Bytes) == false)
         {
-            Reply(new LinkMessage { Failure = options.Questions.Refusal(request.Bytes) }, request.Number, answers);
+            request.Respond(new LinkMessage { Failure = options.Questions.Refusal(request.Bytes) });
             return;
         }
 
@@ -170,30 +178,18 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
     {
         try
         {
-            Reply(response.GetResult(), request.Number, request.Answers);
+            request.Respond(response.GetResult());
         }
         catch (Exception e)
         {
             LogFailed(e, request.Peer);
             var failure = new Failure { Outcome = OutcomeKind.Unknown, Code = ErrorCode.Internal, Message = $"{e.GetType().Name}: {e.Message}" };
-            Reply(new LinkMessage { Failure = failure }, request.Number, request.Answers);
+            request.Respond(new LinkMessage { Failure = failure });
         }
         finally
         {
             if (request.Bytes > 0) options.Questions?.Give(request.Bytes);
         }
-    }
-
-    static void Reply(LinkMessage reply, uint question, SendQueue answers)
-    {
-        reply.Question = question;
-        if (answers.TryAdd(reply)) return;
-        var why = "the reply was dropped: too many replies are waiting for their callers to read them";
-        answers.Add(new LinkMessage
-        {
-            Question = question,
-            Failure = new Failure { Outcome = OutcomeKind.Unknown, Code = ErrorCode.Overloaded, Message = why },
-        });
     }
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "The link from {Peer} ended: {Reason}")]

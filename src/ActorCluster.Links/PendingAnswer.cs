@@ -47,7 +47,11 @@ sealed class PendingAnswer
 
 /// <summary>What the response to a request needs of it.</summary>
 /// <param name="Peer">Its sender.</param>
-/// <param name="Answers">The queue of its connection.</param>
+/// <param name="Responder">Sends the responses of its connection.</param>
 /// <param name="Number">The number that the response must carry.</param>
 /// <param name="Bytes">The memory that it has taken from the budget.</param>
-readonly record struct IncomingRequest(LinkPeer Peer, SendQueue Answers, uint Number, int Bytes);
+/// <param name="MayShare">Whether the response may travel on this node's own link to the sender.</param>
+readonly record struct IncomingRequest(LinkPeer Peer, Responder Responder, uint Number, int Bytes, bool MayShare)
+{
+    public void Respond(LinkMessage response) => Responder.Send(response, Number, MayShare);
+}

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using Grpc.Core;
 
@@ -33,6 +32,13 @@ sealed class RequestChannel(string address, SendQueue outgoing, ReadVerifier? re
         // The link may have gone down since the caller checked, in which case nothing else would end this request.
         else if (_down is { } now) request.Reject(now);
         return new(request.Task);
+    }
+
+    /// <summary>Takes a response, on whichever connection it has arrived.</summary>
+    public void Receive(LinkMessage response)
+    {
+        if (response.PingResponse is { Stamp: { } stamp } pong) reads?.Hear(address, pong.Ping, stamp);
+        else if (_pending.TryGetValue(response.Question, out var request)) request.Answer(response);
     }
 
     /// <summary>Sends requests and reads responses until the connection ends.</summary>
@@ -69,11 +75,8 @@ sealed class RequestChannel(string address, SendQueue outgoing, ReadVerifier? re
     {
         while (await responses.MoveNext(ct).ConfigureAwait(false))
         {
-            // The stamp comes first, because the replies that wait for it are older than those of this frame.
-            if (responses.Current is { Ping: > 0 and var ping, Stamp: SupportStamp stamp }) reads?.Hear(address, ping, stamp);
             var messages = responses.Current.Messages;
-            for (var i = 0; i < messages.Count; i++)
-                if (_pending.TryGetValue(messages[i].Question, out var request)) request.Answer(messages[i]);
+            for (var i = 0; i < messages.Count; i++) Receive(messages[i]);
         }
     }
 }

@@ -58,10 +58,19 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null, Func<Sup
         return true;
     }
 
+    /// <summary>Queues a message only if it fits into the next frame, so that it neither waits for a backlog nor delays other messages.</summary>
+    public bool TryAddToNextFrame(LinkMessage message)
+    {
+        var bytes = message.CalculateSize();
+        if (Volatile.Read(ref _bytes) + bytes > options.FrameBytes) return false;
+        Add(new Waiting(message, bytes, Question: null, Counted: 0));
+        return true;
+    }
+
     /// <summary>Queues a message that must be sent even if the queue is full. The caller must keep it small.</summary>
     public void Add(LinkMessage message, PendingRequest? question = null) => Add(new Waiting(message, message.CalculateSize(), question, Counted: 0));
 
-    /// <summary>Puts a ping or its response into the next frame, which is sent even without messages. The highest number wins.</summary>
+    /// <summary>Puts a ping into the next frame, which is sent even without messages. The highest number wins.</summary>
     public void Ping(ulong number)
     {
         for (var queued = Volatile.Read(ref _ping); queued < number; queued = Volatile.Read(ref _ping))
@@ -106,8 +115,8 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null, Func<Sup
             frame.Ping = Interlocked.Exchange(ref _ping, 0);
             if (frame is { Ping: 0, Messages.Count: 0 }) continue;
 
-            // Invariant: the stamp is read after the requests and the ping have been taken. An older one could confirm a deposed leader's read.
-            frame.Stamp = hasRequests || frame.Ping != 0 ? readStamp?.Invoke() : null;
+            // Invariant: the stamp is read after the requests have been taken. An older one could confirm a deposed leader's read.
+            frame.Stamp = hasRequests ? readStamp?.Invoke() : null;
             try
             {
                 await stream.WriteAsync(frame, ct).ConfigureAwait(false);

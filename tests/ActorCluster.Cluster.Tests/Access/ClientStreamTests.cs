@@ -25,12 +25,13 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
         // Only our own callers confirm their reads, so a client of the versioned API gets no stamp and no condition.
         Assert.Equal(FieldsOf(LinkFrame.Descriptor, "ping", "stamp"), FieldsOf(StreamFrame.Descriptor));
 
-        // The versioned API is for clients, so it does not offer the fields with which an application node attaches, or the build's level.
-        Assert.Equal(FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed", "capability"), FieldsOf(StreamGreeting.Descriptor));
+        // The versioned API is for clients, so it does not offer the fields of members and application nodes, or the build's level.
+        Assert.Equal(
+            FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed", "capability", "channel"), FieldsOf(StreamGreeting.Descriptor));
         Assert.Subset(FieldsOf(LinkMessage.Descriptor), FieldsOf(StreamMessage.Descriptor));
 
         // Nor does it offer the IDs of a handler's writes, which only nodes may claim.
-        string[] notOffered = ["nested", "nested_report", "caller_confirms", "condition", "is_confirmation"];
+        string[] notOffered = ["nested", "nested_report", "caller_confirms", "condition", "is_confirmation", "channel"];
         Assert.All(
             LinkMessage.Descriptor.Fields.InFieldNumberOrder().Where(f => f.ContainingOneof is null && !notOffered.Contains(f.Name)),
             f => Assert.NotNull(StreamMessage.Descriptor.FindFieldByName(f.Name)));
