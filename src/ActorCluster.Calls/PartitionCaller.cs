@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -89,7 +90,7 @@ sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions opti
         if (!ct.CanBeCanceled)
         {
             ct = links.Deadlines.After(options.RequestTimeout);
-            request = WithTimeout(request);
+            SetTimeout(request);
         }
 
         var inFlight = Interlocked.Increment(ref _inFlight);
@@ -162,16 +163,17 @@ sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions opti
     async ValueTask<(LinkMessage? Answer, Failure? Failure)> CallUntilEitherAsync(PartitionRequest request, CancellationToken ct)
     {
         using var either = InTime(ct);
-        request = WithTimeout(request);
+        SetTimeout(request);
         request.CanceledBy = ct;
         return await CallAsync(request, either.Token).ConfigureAwait(false);
     }
 
-    PartitionRequest WithTimeout(PartitionRequest request) =>
-        request with { Ends = time.GetTimestamp() + (long)(options.RequestTimeout.TotalSeconds * time.TimestampFrequency) };
+    void SetTimeout(PartitionRequest request) =>
+        request.Ends = time.GetTimestamp() + (long)(options.RequestTimeout.TotalSeconds * time.TimestampFrequency);
 
     /// <summary>Finds the request's partition, takes a sequence number if the request must take effect once, and sends its attempts.</summary>
     /// <remarks>With <c>endsCall</c>, it releases the in-flight count itself, which saves the caller an async method.</remarks>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAsync(
         PartitionRequest request, CancellationToken ct, ICallingTurn? turn = null, bool endsCall = false)
     {

@@ -24,7 +24,7 @@ sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef?, Link
     public Func<Failure, IEnumerable<PartitionRequest>?>? Remedy { get; init; }
 
     /// <summary>The caller's deadline as a timestamp of the process's clock, or null if it is unknown.</summary>
-    internal long? Ends { get; init; }
+    internal long? Ends { get; set; }
 
     /// <summary>The caller's own token. If it ends a grain call whose attempt has no response yet, the node is asked to cancel it.</summary>
     internal CancellationToken CanceledBy { get; set; }

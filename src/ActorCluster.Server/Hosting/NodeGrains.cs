@@ -24,11 +24,14 @@ sealed class NodeGrains(NodeWhenJoined node, string idempotencyKey = "") : IGrai
         GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default)
     {
         var found = node.GetAsync(ct);
-        return found.IsCompletedSuccessfully ? CallAsync(found.Result) : CallWhenJoinedAsync();
-
-        async Task<TReply> CallWhenJoinedAsync() => await CallAsync(await found.ConfigureAwait(false)).ConfigureAwait(false);
-
-        Task<TReply> CallAsync(ClusterNode joined) =>
-            (idempotencyKey.Length == 0 ? joined.Grains : joined.Grains.Once(idempotencyKey)).CallAsync(method, kind, identity, message, ct);
+        return found.IsCompletedSuccessfully
+            ? GrainsOf(found.Result).CallAsync(method, kind, identity, message, ct)
+            : CallWhenJoinedAsync(found, method, kind, identity, message, ct);
     }
+
+    async Task<TReply> CallWhenJoinedAsync<TMessage, TReply>(
+        ValueTask<ClusterNode> joined, GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct) =>
+        await GrainsOf(await joined.ConfigureAwait(false)).CallAsync(method, kind, identity, message, ct).ConfigureAwait(false);
+
+    IGrainCaller GrainsOf(ClusterNode joined) => idempotencyKey.Length == 0 ? joined.Grains : joined.Grains.Once(idempotencyKey);
 }
