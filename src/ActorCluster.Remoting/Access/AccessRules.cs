@@ -13,7 +13,7 @@ sealed partial class AccessRules(ListenerAdditions additions)
 
     public bool Admits(IncomingConnection connection, ILogger logger)
     {
-        if (Ask(additions.ConnectionFilter, connection, logger)) return true;
+        if (Ask(additions.ConnectionFilter, connection, logger, rejection: false)) return true;
         if (_lines.TryEnter(out var suppressed))
             LogConnection(
                 logger,
@@ -53,22 +53,24 @@ sealed partial class AccessRules(ListenerAdditions additions)
             StringComparison.Ordinal),
         // Names that start with $ are reserved for Proto.Actor.
         "remote.ActorPidRequest" when ActorPidRequest.Parser.ParseFrom(envelope.MessageData).Name.StartsWith('$') => false,
-        _ => Ask(additions.ClientFilter, message, logger),
+        _ => Ask(additions.ClientFilter, message, logger, rejection: false),
     };
 
     string? Gate(ClientMessage message, MessageEnvelope envelope, ILogger logger)
     {
-        var headers = envelope.MessageHeader?.HeaderData;
-        foreach (var name in headers?.Keys.Where(name => name.StartsWith(ClientPass.Prefix, StringComparison.OrdinalIgnoreCase)).ToList() ?? [])
-            headers!.Remove(name);
-        ClientPass pass = default;
-        if (!Ask(m => { pass = additions.ClientGate(m); return true; }, message, logger)) return "the client gate threw an exception";
+        if (envelope.MessageHeader?.HeaderData is { } headers)
+        {
+            foreach (var name in headers.Keys.Where(name => name.StartsWith(ClientPass.Prefix, StringComparison.OrdinalIgnoreCase)).ToList())
+                headers.Remove(name);
+        }
+
+        var pass = Ask(additions.ClientGate, message, logger, new ClientPass("the client gate threw an exception"));
         if (pass.Headers is { } notes) (envelope.MessageHeader ??= new MessageHeader()).HeaderData.Add(notes.ToDictionary(StringComparer.Ordinal));
         return pass.Refusal;
     }
 
     /// <summary>Invokes a filter and treats an exception as a rejection.</summary>
-    bool Ask<T>(Func<T, bool> filter, T about, ILogger logger)
+    TResult Ask<T, TResult>(Func<T, TResult> filter, T about, ILogger logger, TResult rejection)
     {
         try
         {
@@ -77,7 +79,7 @@ sealed partial class AccessRules(ListenerAdditions additions)
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             if (_lines.TryEnter(out var suppressed)) LogFilterFailed(logger, failure, typeof(T).Name, suppressed);
-            return false;
+            return rejection;
         }
     }
 

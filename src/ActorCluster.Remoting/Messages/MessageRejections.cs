@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
+using Google.Protobuf;
 using Proto.Cluster;
 
 namespace Proto.Remote;
@@ -10,6 +12,8 @@ namespace Proto.Remote;
 static class MessageRejections
 {
     const string RequestCode = "actorcluster.unreadable_request", ReplyCode = "actorcluster.unreadable_reply";
+
+    static readonly ConditionalWeakTable<MessageParser, StrongBox<bool>> FlatParsers = [];
 
     public static GrainErrorResponse OfRequest(string reason) => new() { Code = RequestCode, Err = reason };
 
@@ -49,5 +53,8 @@ static class MessageRejections
 
     /// <summary>A parser has the class of its message as its type argument.</summary>
     static bool HoldsNoMessages(MessageTypes types, string typeName) =>
-        types.FindParser(typeName)?.GetType().GenericTypeArguments is [var type] && !type.IsAssignableTo(typeof(IRootSerialized));
+        types.FindParser(typeName) is { } parser && FlatParsers.GetValue(parser, IsFlat).Value;
+
+    static StrongBox<bool> IsFlat(MessageParser parser) =>
+        new(parser.GetType().GenericTypeArguments is [var type] && !type.IsAssignableTo(typeof(IRootSerialized)));
 }

@@ -51,7 +51,7 @@ sealed class ActorGate(AccessGuard? guard)
     public ClientPass Pass(ClientMessage message)
     {
         var isForAdmin = string.Equals(message.TargetId, AdminActor.Name, StringComparison.Ordinal);
-        var from = message.Connection.Caller?.ToString() ?? "";
+        var from = isForAdmin ? message.Connection.Caller?.ToString() ?? "" : "";
         if (guard is null) return isForAdmin ? new ClientPass(null, new CallerInfo("", from, null).ToHeaders()) : default;
         var admission = guard.Enter(CredentialOf(message.Connection), message.Connection.Certificate, message.Connection.Caller);
         if (isForAdmin)
