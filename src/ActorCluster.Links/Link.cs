@@ -26,6 +26,9 @@ sealed class Link
     volatile TaskCompletionSource? _pause;
     volatile TaskCompletionSource? _missed;
     volatile CancellationTokenSource? _connection;
+    volatile bool _isUsed;
+
+    /// <summary>When <see cref="CheckIdle"/> last found the link used. This spares each message a reading of the clock.</summary>
     long _usedAt;
 
     public Link(string address, LinkCaller caller, LinkOptions options, TimeProvider time, NodeLinks links)
@@ -42,11 +45,15 @@ sealed class Link
         _running = Task.Run(RunAsync);
     }
 
-    /// <summary>Whether the link has been unused for <see cref="LinkOptions.Idle"/> and has nothing queued or in flight.</summary>
-    public bool IsIdle => _channel.IsEmpty && _time.GetElapsedTime(Volatile.Read(ref _usedAt)) >= _options.Idle;
-
     /// <summary>Gets a token that is canceled if the current connection loses messages, or null if the link is not connected.</summary>
     public CancellationToken? Loss => _connection?.Token;
+
+    /// <summary>Returns whether the link has nothing in flight, and has been unused for <see cref="LinkOptions.Idle"/>. One timer calls it.</summary>
+    public bool CheckIdle()
+    {
+        if (_isUsed) (_isUsed, _usedAt) = (false, _time.GetTimestamp());
+        return _channel.IsEmpty && _time.GetElapsedTime(_usedAt) >= _options.Idle;
+    }
 
     /// <summary>Returns why the link is down, or null. A link reconnects only on demand, so this also requests another attempt.</summary>
     public string? CheckDown()
@@ -58,14 +65,14 @@ sealed class Link
 
     public void Send(LinkMessage message)
     {
-        Volatile.Write(ref _usedAt, _time.GetTimestamp());
+        _isUsed = true;
         if (_channel.Down is null) _channel.Send(message);
         else _missed?.TrySetResult();
     }
 
     public ValueTask<LinkAnswer> AskAsync(LinkMessage message, bool continuesInline, CancellationToken attempt, CancellationToken ct)
     {
-        Volatile.Write(ref _usedAt, _time.GetTimestamp());
+        _isUsed = true;
         if (_channel.Down is { } down)
         {
             _missed?.TrySetResult();
@@ -81,7 +88,7 @@ sealed class Link
     /// <summary>Requests the peer's stamp, unless the link is down.</summary>
     public void Ping(ulong number)
     {
-        Volatile.Write(ref _usedAt, _time.GetTimestamp());
+        _isUsed = true;
         if (_channel.Down is null) _channel.Ping(number);
         else _missed?.TrySetResult();
     }

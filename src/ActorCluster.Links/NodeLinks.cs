@@ -279,7 +279,7 @@ sealed class NodeLinks : IPingedNodes, IAsyncDisposable
         foreach (var links in new[] { _urgent, _bulk })
         {
             foreach (var link in links)
-                if (link.Value.IsIdle && links.TryRemove(link)) _ = link.Value.CloseAsync();
+                if (link.Value.CheckIdle() && links.TryRemove(link)) _ = link.Value.CloseAsync();
         }
     }
 }

@@ -93,7 +93,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
     public bool TryReceive(object message) => TryInMailbox(message, static (actor, message) => actor.TryHandle(message));
 
     public bool TryAnswer(object call) => call is CheckedCall { Proof.CallerConfirms: true } && _calls.KeptReplies is not null
-        && TryInMailbox(call, static (actor, call) => actor.TryAnswerLocal((CheckedCall)call));
+        && TryInMailbox(call, static (actor, call) => actor.TryReplyKept((CheckedCall)call, isLocal: true));
 
     bool TryInMailbox(object message, Func<ReplicatedGrainActor, object, bool> handle)
     {
@@ -126,6 +126,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     bool TryHandle(object message)
     {
+        if (message is CheckedCall getter && TryReplyKept(getter, isLocal: false)) return true;
+
         if (message is Batch batch) _calls.Conclude(batch);
         else if (message is CheckedCall call && IsQuickToRead(call.Call)) Receive(call.Call, new ReplyTarget(call.Reply), call);
         else return false;
@@ -134,14 +136,14 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         return true;
     }
 
-    /// <summary>A reply without a condition would complete the call synchronously, so a caller that polls would never yield its thread.</summary>
-    bool TryAnswerLocal(CheckedCall local)
+    /// <summary>Without a condition, a local call would complete synchronously, so a caller that polls would never yield its thread.</summary>
+    bool TryReplyKept(CheckedCall call, bool isLocal)
     {
-        if (_calls.KeptReplies is not { } kept || !kept.MayHave(local.Call) || Read(local.Call).Request is not { } request) return false;
-        if (kept.Find(request, local.Proof, _calls) is not { Condition: not null } response) return false;
+        if (_calls.KeptReplies is not { } kept || !kept.MayHave(call.Call) || Read(call.Call).Request is not { } request) return false;
+        if (kept.Find(request, call.Proof, _calls) is not { } response || (isLocal && response.Condition is null)) return false;
 
         Activation.Used(Services.NowMs);
-        local.Reply?.Receive(response);
+        call.Reply?.Receive(response);
         return true;
     }
 
