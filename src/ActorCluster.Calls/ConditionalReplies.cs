@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using ActorCluster.Links;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
@@ -12,6 +15,9 @@ sealed class ConditionalReplies(NodeLinks links, TimeSpan attemptTimeout)
     /// <summary>With fewer calls in flight, a ping would rarely share a frame, whereas the leader shares its pings among all callers.</summary>
     public const int MinInFlight = 8;
 
+    /// <summary>The last condition of each partition.</summary>
+    readonly ConcurrentDictionary<uint, ReadCondition> _latest = new();
+
     /// <summary>Marks the first attempt of a grain call, if this process can confirm its reply more cheaply than the leader.</summary>
     public ReadTicket Offer(LinkMessage attempt, uint partition, int inFlight)
     {
@@ -23,13 +29,16 @@ sealed class ConditionalReplies(NodeLinks links, TimeSpan attemptTimeout)
     }
 
     /// <summary>Returns a response that has a condition once it is confirmed, or the failure that replaces it.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<LinkAnswer> ConfirmAsync(LinkAnswer response, string leader, CallGrain call, ReadTicket ticket, CancellationToken ct)
     {
-        var condition = response.Message!.Condition;
+        var bytes = response.Message!.Condition;
+        if (!_latest.TryGetValue(ticket.Partition, out var condition) || !condition.Bytes.Equals(bytes))
+            _latest[ticket.Partition] = condition = ReadCondition.Parser.ParseFrom(bytes);
         if (await links.Reads.VerifyAsync(ticket, condition).ConfigureAwait(false)) return response;
 
         // The leader confirms the same reply, because a second run could see the caller's later calls.
-        var request = new LinkMessage { GrainRequest = call, Condition = condition };
+        var request = new LinkMessage { GrainRequest = call, Unverified = condition };
         var confirmation = await links.AskAsync(leader, request, attemptTimeout, ct).ConfigureAwait(false);
         return confirmation.Message is { IsConfirmation: true } ? response : confirmation;
     }

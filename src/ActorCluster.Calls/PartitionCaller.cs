@@ -211,7 +211,7 @@ sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptions opti
                     if (ct.IsCancellationRequested) return (null, DeadlineFailure(null, mayHaveHappened: false));
                     var first = Send(request, partition, session?.Reference(ticket), request.EarlierAttempts, mayHaveHappened: false, ct);
                     var response = await first.Response.ConfigureAwait(false);
-                    if (response.Message?.Condition is not null)
+                    if (response.Message is { Condition.IsEmpty: false })
                         response = await _conditional.ConfirmAsync(response, first.To!, first.Call!, first.Read, ct).ConfigureAwait(false);
                     if (session is not null && request.IsGrainCall && response.Message?.GrainReply is { DirectAddress: [_, ..] host })
                         _direct.Learn(first.Call!, host, session.LastSequence(ticket));

@@ -31,7 +31,7 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
         Assert.Subset(FieldsOf(LinkMessage.Descriptor), FieldsOf(StreamMessage.Descriptor));
 
         // Nor does it offer the IDs of a handler's writes, which only nodes may claim.
-        string[] notOffered = ["nested", "nested_report", "caller_confirms", "condition", "is_confirmation", "channel"];
+        string[] notOffered = ["nested", "nested_report", "caller_confirms", "condition", "unverified", "is_confirmation", "channel"];
         Assert.All(
             LinkMessage.Descriptor.Fields.InFieldNumberOrder().Where(f => f.ContainingOneof is null && !notOffered.Contains(f.Name)),
             f => Assert.NotNull(StreamMessage.Descriptor.FindFieldByName(f.Name)));

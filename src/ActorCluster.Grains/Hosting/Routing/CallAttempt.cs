@@ -6,6 +6,7 @@ using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
+using Google.Protobuf;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
@@ -188,7 +189,8 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
 
     GrainReply IValueTaskSource<GrainReply>.GetResult(short token) => _completion.GetResult(token);
 
-    LinkMessage IValueTaskSource<LinkMessage>.GetResult(short token) => new() { GrainReply = _completion.GetResult(token), Condition = _condition };
+    LinkMessage IValueTaskSource<LinkMessage>.GetResult(short token) =>
+        new() { GrainReply = _completion.GetResult(token), Condition = _condition?.Bytes ?? ByteString.Empty };
 
     public ValueTaskSourceStatus GetStatus(short token) => _completion.GetStatus(token);
 

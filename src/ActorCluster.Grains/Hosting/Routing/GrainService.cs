@@ -64,14 +64,14 @@ sealed class GrainService(
     {
         { GrainRequest.Call: null } =>
             new(new LinkMessage { GrainReply = Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "the request has no call")) }),
-        { Condition: not null } => ConfirmAsync(question),
+        { Unverified: not null } => ConfirmAsync(question),
         _ => Start(question, from, CancellationToken.None).ResponseAsync(),
     };
 
     /// <summary>Confirms a reply whose caller could not. It stands if no later leader had been elected when the call was made.</summary>
     async ValueTask<LinkMessage> ConfirmAsync(LinkMessage question)
     {
-        var (identity, condition) = (question.GrainRequest.Identity, question.Condition);
+        var (identity, condition) = (question.GrainRequest.Identity, question.Unverified);
         var admission = _dispatcher.Admit(RequestTarget.OfKey(identity));
         if (admission.IsRejected) return new LinkMessage { GrainReply = Fail(admission.Failure) };
 
