@@ -50,11 +50,15 @@ public class QuarantineAdminTests
         Assert.Contains(other.Nodes[0].Membership.ClusterId, fields["Reason"], StringComparison.Ordinal);
 
         await refuses.Task.WaitAsync(Soon);
-        var resolved = ((ReplicatedIdentityLookup)node.Cluster.IdentityLookup).ResolvePid($"{stranger}/anybody");
-        Assert.Equal(ResolveStatus.Quarantined, resolved.Status);
+
+        // Both events may belong to the quarantine that has just been lifted.
+        var lookup = (ReplicatedIdentityLookup)node.Cluster.IdentityLookup;
+        var resolved = await UntilAsync(
+            () => Task.FromResult(lookup.ResolvePid($"{stranger}/anybody")), found => found.Status == ResolveStatus.Quarantined);
         Assert.Contains(other.Nodes[0].Membership.ClusterId, resolved.Reason, StringComparison.Ordinal);
 
-        var listed = Assert.Single((await node.System.Root.RequestAsync<Quarantine>(admin, new GetQuarantine(), Soon)).Nodes);
+        var list = await UntilAsync(() => node.System.Root.RequestAsync<Quarantine>(admin, new GetQuarantine(), Soon), all => all.Nodes.Count > 0);
+        var listed = Assert.Single(list.Nodes);
         Assert.Equal(stranger, listed.Address);
         Assert.InRange(listed.RemainingMs, 1UL, 30_000UL);
         Assert.True((await node.System.Root.RequestAsync<QuarantineLifted>(admin, new LiftQuarantine { Address = stranger }, Soon)).WasThere);
