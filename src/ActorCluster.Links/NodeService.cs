@@ -143,9 +143,7 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
 
     void Answer(LinkPeer peer, LinkMessage question, Responder responder)
     {
-        // The caller of a grain relies on no order of the responses. Its retry avoids the other link, which may be losing them silently.
-        var mayShare = question.GrainRequest is { Call.Repeated: false };
-        var request = new IncomingRequest(peer, responder, question.Question, RequestSizes.OfRemote(question), mayShare);
+        var request = new IncomingRequest(peer, responder, question.Question, RequestSizes.OfRemote(question), SharedResponses.Allows(question));
         if (request.Bytes > 0 && options.Questions?.TryTake(request.Bytes) == false)
         {
             request.Respond(new LinkMessage { Failure = options.Questions.Refusal(request.Bytes) });
