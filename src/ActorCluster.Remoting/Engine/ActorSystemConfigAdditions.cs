@@ -15,7 +15,7 @@ public static class ActorSystemConfigAdditions
         Remote.ProtoInternals.Verify();
         var (props, root) = (config.ConfigureProps, config.ConfigureRootContext);
 
-        // AwaitedReplies replaces the shared futures.
+        // Proto.Actor keeps its shared futures in thread-local storage, which would keep a stopped system in memory forever.
         return (config with { SharedFutures = false })
             .WithBlockedMemberDuration(TimeSpan.Zero)
             .WithConfigureRootContext(context => new PromptRootContext(root(context)))

@@ -1,4 +1,3 @@
-using Proto.Future;
 using Proto.Remote;
 
 namespace Proto;
@@ -7,13 +6,8 @@ namespace Proto;
 /// A root context that fails a request to another system as soon as the connection is lost instead of at its timeout, and reports why a request was
 /// not delivered.
 /// </summary>
-sealed class PromptRootContext(IRootContext context) : RootContextDecorator(context), ISenderContext
+sealed class PromptRootContext(IRootContext context) : RootContextDecorator(context)
 {
-    AwaitedReplies Replies => field ??= AwaitedReplies.Of(System);
-
-    /// <summary>Only Proto.Actor's own futures count in its metrics.</summary>
-    IFuture ISenderContext.GetFuture() => System.Metrics.Enabled ? GetFuture() : Replies.Expect();
-
     public override async Task<T> RequestAsync<T>(PID target, object message, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested) throw TooLate();
