@@ -25,7 +25,7 @@ sealed class Link
     readonly Task _running;
     volatile TaskCompletionSource? _pause;
     volatile TaskCompletionSource? _missed;
-    volatile CancellationTokenSource? _connection;
+    volatile CancellationTokenSource? _loss;
     volatile bool _isUsed;
 
     /// <summary>When <see cref="CheckIdle"/> last found the link used. This spares each message a reading of the clock.</summary>
@@ -46,7 +46,7 @@ sealed class Link
     }
 
     /// <summary>Gets a token that is canceled if the current connection loses messages, or null if the link is not connected.</summary>
-    public CancellationToken? Loss => _connection?.Token;
+    public CancellationToken? Loss => _loss?.Token;
 
     /// <summary>Returns whether the link has nothing in flight, and has been unused for <see cref="LinkOptions.Idle"/>. One timer calls it.</summary>
     public bool CheckIdle()
@@ -161,9 +161,9 @@ sealed class Link
                 _links.Report(new LinkChange(_address, IsUp: true, ""));
             }
 
-            var loss = _connection = new CancellationTokenSource();
+            var loss = _loss = new CancellationTokenSource();
             var error = await _channel.RunAsync(connection.Requests, connection.Answers, _closing.Token).ConfigureAwait(false);
-            _connection = null;
+            _loss = null;
             if (!_closing.IsCancellationRequested || !_queue.IsEmpty) _ = loss.CancelAsync();
             var why = $"the connection to {_address} was lost: {(error is null ? "the peer closed it" : _caller.Explain(error))}";
             _channel.AbandonSent(why);

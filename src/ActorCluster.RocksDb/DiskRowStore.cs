@@ -195,7 +195,6 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     {
         (_recent, _removed, _dead, _recentBytes) = (new(), new(), new(), 0);
         _samples.Clear();
-        _reused.FreezeAll();
         _live.Freeze();
     }
 

@@ -42,7 +42,7 @@ sealed class MemoryRowStore : IRowStore
         Bytes -= OverheadBytes + key.Length + previous.Length;
     }
 
-    public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => Read(_rows.Look(), from, to, backwards, _reused);
+    public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => _reused.Freeze(Read(_rows.Look(), from, to, backwards));
 
     public IRowView Capture()
     {
@@ -60,14 +60,12 @@ sealed class MemoryRowStore : IRowStore
     internal static long Estimate(OrderedStore<byte[], ByteString, BytesOrder>.View rows, byte[] from, byte[]? to) =>
         rows.EstimateSum(from, to, static (key, value) => OverheadBytes + key.Length + value.Length);
 
-    static IEnumerable<Row> Read(
-        OrderedStore<byte[], ByteString, BytesOrder>.View rows, byte[] from, byte[]? to, bool backwards, ReusedValues? live = null)
+    static IEnumerable<Row> Read(OrderedStore<byte[], ByteString, BytesOrder>.View rows, byte[] from, byte[]? to, bool backwards)
     {
         var found = !backwards ? rows.From(from) : to is null ? rows.Downwards() : rows.Below(to);
         foreach (var (key, value) in found)
         {
             if (backwards ? BytesOrder.Compare(key, from) < 0 : to is not null && BytesOrder.Compare(key, to) >= 0) yield break;
-            live?.Freeze(value);
             yield return new Row(key, value);
         }
     }
