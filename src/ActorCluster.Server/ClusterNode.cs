@@ -210,6 +210,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
     /// </summary>
     public Task Joined { get => field ?? (Lifetime is null ? null! : JoinedAfterStartAsync()); private set; }
 
+    /// <summary>Gets a task that completes when a started node has logged that it joined, or why it did not. The task never fails.</summary>
+    internal Task JoinReported { get; private set; } = Task.CompletedTask;
+
     /// <summary>
     /// Gets a task that faults when the node must stop, for example after a failed disk write or sync, a violated invariant, or the detection of a
     /// copied data directory. The node acknowledges nothing after that.
@@ -323,7 +326,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             $"The application has shut down the node's actor system ({System.StoppedReason}). Stop the host or the node instead.")));
         if (_application is null) LogStarted(Name, Uid, Membership.Incarnation, System.Address);
         else LogStartedAsApplication(Name, string.Join(", ", _options.Seeds));
-        _ = JoinAsync();
+        JoinReported = JoinAsync();
     }
 
     /// <summary>

@@ -357,6 +357,9 @@ sealed partial class MembershipActor : IActor
         events.AddRange(_gossip.DrainEvents());
         KeepQuarantine(events);
         if (changed || events.Count > 0) _quiet.Disturb();
+
+        // Other threads act on the snapshot, and the log must show a cause before its effects. Subscribers expect the snapshot before its events.
+        foreach (var happened in events) _service.Record(happened);
         if (changed || _wasRecalled != _isRecalled) _service.Publish(snapshot, _isRecalled);
         _wasRecalled = _isRecalled;
         if (changed && _probe is not null) context.Send(_probe, new WatchMembers(snapshot, _self.Incarnation));
@@ -366,7 +369,7 @@ sealed partial class MembershipActor : IActor
         _unsent.Clear();
         foreach (var happened in events)
         {
-            _service.Publish(happened);
+            _service.Announce(happened);
             if (happened is SelfRefuted && _probe is not null) context.Send(_probe, happened);
         }
 

@@ -445,6 +445,13 @@ public sealed partial class MembershipService : IAsyncDisposable
 
     internal void Publish(MembershipEvent happened)
     {
+        Record(happened);
+        Announce(happened);
+    }
+
+    /// <summary>Counts and logs an event.</summary>
+    internal void Record(MembershipEvent happened)
+    {
         _metrics.Count(happened);
         switch (happened)
         {
@@ -455,20 +462,26 @@ public sealed partial class MembershipService : IAsyncDisposable
             case MemberRestarted restarted: LogRestarted(restarted.Name, restarted.PreviousIncarnation, restarted.Incarnation); break;
             case AuthorityConflict conflict: LogConflict(conflict.Requested, conflict.Address, conflict.Reason); break;
             case SelfRefuted refuted: LogRefuted(Directory.NameOf(refuted.Observer), refuted.Evidence); break;
-            case NodeQuarantined quarantined:
-                LogQuarantined(quarantined.Address, quarantined.ForMs, quarantined.Reason);
-                _system.Remote().BlockList.Block(
-                    quarantined.SystemId, $"in quarantine: {quarantined.Reason}", TimeSpan.FromMilliseconds(quarantined.ForMs));
-                _reviewCallers();
-                break;
-            case QuarantineEnded ended:
-                LogQuarantineEnded(ended.Address, ended.Why);
-                _system.Remote().BlockList.Unblock(ended.SystemId);
-                break;
+            case NodeQuarantined quarantined: LogQuarantined(quarantined.Address, quarantined.ForMs, quarantined.Reason); break;
+            case QuarantineEnded ended: LogQuarantineEnded(ended.Address, ended.Why); break;
             case LogStandsStill stands: LogStalled(stands.Evidence); break;
             case LogGoesOn: LogResumed(); break;
             case ViewConflict or ClusterMismatch or IllegalTransitionRefused or OwnIncarnationDoubted: LogOdd(happened); break;
             default: LogEvent(happened); break;
+        }
+    }
+
+    /// <summary>Applies an event to the block list, and passes it to the event stream.</summary>
+    internal void Announce(MembershipEvent happened)
+    {
+        switch (happened)
+        {
+            case NodeQuarantined quarantined:
+                _system.Remote().BlockList.Block(
+                    quarantined.SystemId, $"in quarantine: {quarantined.Reason}", TimeSpan.FromMilliseconds(quarantined.ForMs));
+                _reviewCallers();
+                break;
+            case QuarantineEnded ended: _system.Remote().BlockList.Unblock(ended.SystemId); break;
         }
 
         _system.EventStream.Publish(happened);

@@ -73,6 +73,7 @@ sealed partial class DevelopmentCluster(
 
     async Task AnnounceReadyAsync(ClusterNode node, string url)
     {
+        await node.JoinReported.ConfigureAwait(false);
         if (await NodeReadiness.WaitAsync(node, clock.Time, CancellationToken.None).ConfigureAwait(false)) LogReady(url);
     }
 

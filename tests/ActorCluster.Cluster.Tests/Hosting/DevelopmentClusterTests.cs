@@ -42,11 +42,18 @@ public sealed class DevelopmentClusterTests : IDisposable
         Assert.Equal(3, await again.Grains.Jar("a").Fill(1));
     }
 
-    [Fact]
-    public async Task A_first_start_ends_with_the_dashboard_and_the_lines_of_the_host()
+    [Theory]
+    [InlineData("Joining -> Up")]
+    [InlineData("is Up in cluster")]
+    public async Task A_first_start_ends_with_the_dashboard_and_the_lines_of_the_host(string slowLine)
     {
-        await using var app = await Create(isWeb: true, Environments.Development).StartAsync();
-        await app.LoggedAsync("is ready. Dashboard: ").WaitAsync(WaitTimeout);
+        await using var app = Create(isWeb: true, Environments.Development);
+        var ready = app.LoggedAsync("is ready. Dashboard: ");
+
+        // The thread that logs this line stalls, which gives the dashboard's line a chance to overtake it.
+        app.Logging = text => _ = text.Contains(slowLine, StringComparison.Ordinal) && ready.Wait(TimeSpan.FromSeconds(1));
+        await app.StartAsync();
+        await Task.WhenAll(ready, app.LoggedAsync(slowLine)).WaitAsync(WaitTimeout);
         await app.Grains.Jar("a").Fill(1);
 
         var shown = app.Log.Where(entry => entry.Level == LogLevel.Information).Select(entry => entry.Text).ToList();

@@ -28,6 +28,9 @@ sealed class TestApplication : IAsyncDisposable, ILoggerProvider, ILogger
 
     public IReadOnlyList<(LogLevel Level, string Text, Exception? Error)> Log => [.. _entries];
 
+    /// <summary>Receives the text of each entry before it is recorded, on the thread that logs it.</summary>
+    public Action<string>? Logging { get; set; }
+
     public IEnumerable<string> Warnings => Log.Where(entry => entry.Level == LogLevel.Warning).Select(entry => entry.Text);
 
     /// <summary>Creates an application whose node is fully configured.</summary>
@@ -80,7 +83,9 @@ sealed class TestApplication : IAsyncDisposable, ILoggerProvider, ILogger
 
     void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        _entries.Enqueue((logLevel, formatter(state, exception), exception));
+        var text = formatter(state, exception);
+        Logging?.Invoke(text);
+        _entries.Enqueue((logLevel, text, exception));
         Interlocked.Exchange(ref _logged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 
