@@ -29,7 +29,7 @@ static class NodeClientAccess
         if (!ClientAccess.Default(message)) return false;
         // $1, $2, … are where this node awaits responses from other nodes, including commit confirmations. A client that guessed an id could forge
         // one.
-        if (message.TargetId is ['$', >= '0' and <= '9', ..]) return false;
+        if (GeneratedNames.Includes(message.TargetId)) return false;
         // A grain's kind can begin with the same prefix; the epoch at the end of its id distinguishes it from a Raft actor.
         if (message.TargetId.StartsWith(RaftHost.ActorPrefix, StringComparison.Ordinal))
             return message.TargetId.Contains('@', StringComparison.Ordinal);

@@ -35,6 +35,7 @@ public sealed class ClientAccessTests : IAsyncLifetime
     [InlineData("leader-scout")]
     [InlineData("grains")]
     [InlineData("$1")] // the node awaits other nodes' responses here, and a client could forge one
+    [InlineData("$-1")]
     public async Task Actors_that_serve_members_only_are_closed_to_clients(string actor)
     {
         var refused = new TaskCompletionSource<ClientMessageRefused>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -30,7 +30,12 @@ sealed class PeerConnections : DelegatingHandler
         _via = via;
         _tls = tls is null ? null : new TlsCaller(tls, time);
         _time = time;
-        _endpoints = system is null ? null : new Endpoints(system);
+        if (system is not null)
+        {
+            _endpoints = new Endpoints(system);
+            GeneratedNames.StartAtRandom(system);
+        }
+
         InnerHandler = new SocketsHttpHandler
         {
             UseProxy = false,

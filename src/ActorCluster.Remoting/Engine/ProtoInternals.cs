@@ -15,6 +15,7 @@ static class ProtoInternals
 
     static readonly (Type Owner, string[] Members)[] Used =
     [
+        (typeof(ProcessRegistry), ["_sequenceId"]),
         (typeof(Cluster.Cluster), ["Remote", "Provider", "MemberList", "Gossip", "ClusterContext", "_joinedClusterTcs"]),
         (typeof(ClusterConfig), ["GossipInterval", "ClusterKinds"]),
         (typeof(Gossiper), ["StartGossipActorAsync", "StartgossipLoopAsync", "_context", "_pid"]),

@@ -14,6 +14,7 @@ public sealed class ClientFilterTests
     [InlineData("orders/child", "app.Order")]
     [InlineData("$1", "app.Order")] // An unnamed actor.
     [InlineData("$17/child", "app.Order")]
+    [InlineData("$-2147483648", "app.Order")] // The counter of names has overflowed.
     [InlineData("$partition-activator/$3", "app.Order")] // A virtual actor.
     [InlineData("$client/1f/inbox", "app.Order")] // Another client's actor.
     [InlineData("$activator", "remote.ActorPidRequest")]
@@ -32,6 +33,7 @@ public sealed class ClientFilterTests
     [InlineData("$pubsub-delivery", "cluster.DeliverBatchRequest")]
     [InlineData("$1x", "app.Order")]
     [InlineData("$", "app.Order")]
+    [InlineData("$-", "app.Order")]
     [InlineData("$partition-activator/", "actor.PoisonPill")]
     [InlineData("orders", "actor.PoisonPill")]
     public void By_default_clients_do_not_reach(string targetId, string typeName) => Assert.False(ClientAccess.Default(Message(targetId, typeName)));
