@@ -1,5 +1,4 @@
 using Google.Protobuf.WellKnownTypes;
-using Microsoft.Extensions.DependencyInjection;
 using Proto;
 
 namespace ActorCluster.Hosting.Tests.ProtoActors;
