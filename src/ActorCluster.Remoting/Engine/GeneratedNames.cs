@@ -12,7 +12,7 @@ static class GeneratedNames
     public static void StartAtRandom(ActorSystem system) =>
         ProtoInternals.Set(system.ProcessRegistry, "_sequenceId", RandomNumberGenerator.GetInt32(1 << 20, 1 << 30));
 
-    /// <summary>Returns whether an ID is such a name, or belongs to a child of an actor with one. The counter overflows to negative numbers.</summary>
+    /// <summary>Returns whether an ID is such a name, or that of a child of such an actor. The counter overflows to negative numbers.</summary>
     public static bool Includes(string id)
     {
         if (id is not ['$', ..]) return false;
