@@ -1,6 +1,7 @@
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 
 namespace ActorCluster.Calls;
@@ -125,18 +126,22 @@ sealed class BlockAttempt(PartitionCaller partitions, BlockRun run, bool isRetry
 
     async Task<BlockReply> SendAsync(BlockRequest step, CancellationToken ct)
     {
-        var elapsed = partitions.Time.GetElapsedTime(run.Began);
         lock (_gate) (step.Anchor, step.Block, step.Attempt) = (_anchor!, _block, _attempt);
-        (step.ElapsedMs, step.IsRetry) = ((uint)elapsed.TotalMilliseconds, isRetry);
-        step.Transaction = run.Id;
-        step.RemainingMs = (uint)Math.Clamp((run.Timeout - elapsed).TotalMilliseconds, 1, uint.MaxValue);
-        var request = new PartitionRequest(step.Anchor, Effect.Once, session => new LinkMessage { BlockRequest = new(step) { Session = session } })
-        {
-            OnlyReads = !step.Commit,
-        };
+        step.BeganTicks = run.BeganTicks;
+        (step.Transaction, step.IsRetry) = (run.Id, isRetry);
+        var request = new PartitionRequest(step.Anchor, Effect.Once, session => MessageOf(step, session)) { OnlyReads = !step.Commit };
         var (response, failure) = await partitions.CallAsync(request, ct).ConfigureAwait(false);
+        if (run.BeganTicks == 0 && response?.BlockReply is { } reply) run.BeganTicks = reply.BeganTicks;
         if (failure is null) return response!.BlockReply;
         return step.Commit && failure.Outcome == OutcomeKind.Unknown ? new BlockReply { Rejection = failure } : Rejected(failure);
+    }
+
+    /// <summary>The times are those of each sending, because a step may have waited for a leader.</summary>
+    LinkMessage MessageOf(BlockRequest step, SessionRef? session)
+    {
+        var elapsed = partitions.Time.GetElapsedTime(run.Began);
+        var remainingMs = (uint)Math.Clamp((run.Timeout - elapsed).TotalMilliseconds, 1, uint.MaxValue);
+        return new() { BlockRequest = new(step) { Session = session, ElapsedMs = (uint)elapsed.TotalMilliseconds, RemainingMs = remainingMs } };
     }
 
     static BlockReply Rejected(Failure failure) =>
@@ -144,4 +149,8 @@ sealed class BlockAttempt(PartitionCaller partitions, BlockRun run, bool isRetry
 }
 
 /// <summary>The random ID, the starting timestamp and the timeout that all attempts of a transaction block share.</summary>
-readonly record struct BlockRun(ulong Id, long Began, TimeSpan Timeout);
+sealed record BlockRun(ulong Id, long Began, TimeSpan Timeout)
+{
+    /// <summary>Gets or sets when the transaction began according to the first node that has replied, or 0. Any thread may use it.</summary>
+    public long BeganTicks { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+}

@@ -38,7 +38,7 @@ sealed class BlockService(NodeTransactions node)
         var reply = request.HasCommit
             ? await EndAsync(block, request).ConfigureAwait(false)
             : await StepAsync(block, request, from).ConfigureAwait(false);
-        reply.Attempt = block.Scope.Attempt;
+        (reply.Attempt, reply.BeganTicks) = (block.Scope.Attempt, block.Scope.BeganTicks);
         step.CompleteWithoutContext(reply);
         return reply;
     }
@@ -84,6 +84,10 @@ sealed class BlockService(NodeTransactions node)
         var longestMs = (uint)CallTimeouts.Longest.TotalMilliseconds;
         var remainingMs = Math.Clamp(request.RemainingMs, 1, longestMs);
         var context = node.NewAttempt(TimeSpan.FromMilliseconds(Math.Min(request.ElapsedMs, longestMs)), request.IsRetry);
+
+        // The elapsed time lacks the step's time in transit, which could move the beginning past an erasure.
+        if (request.BeganTicks > 0)
+            context.BeganTicks = Math.Clamp(request.BeganTicks, context.BeganTicks - CallTimeouts.Longest.Ticks, context.BeganTicks);
         var origin = $"{request.Session.Principal:x}/{request.Transaction:x16}";
         var block = _blocks[key] = new Block(key, new TransactionScope(node, context, node.Context.NowMs + remainingMs) { Origin = origin });
         block.Expiry = node.Context.Deadlines.After(TimeSpan.FromMilliseconds(remainingMs)).UnsafeRegister(_ => Remove(block), null);

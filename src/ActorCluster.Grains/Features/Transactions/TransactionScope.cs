@@ -38,6 +38,8 @@ sealed class TransactionScope : ITransactionScope
 
     public ulong Attempt => _context.Attempt;
 
+    public long BeganTicks => _context.BeganTicks;
+
     public bool IsRetry => _context.IsRetry;
 
     /// <summary>Gets whether the attempt has lost a conflict, so that its result is discarded.</summary>
