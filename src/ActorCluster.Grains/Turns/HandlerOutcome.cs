@@ -38,5 +38,5 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
     static ValueTask<object?> InvokeAsync(Turn turn, Activity? trace) => turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace);
 
     static ValueTask<object?> InvokeScheduledAsync(Turn turn, Activity? trace) =>
-        new(ScheduledCode.RunAsync(() => InvokeAsync(turn, trace).AsTask()));
+        ScheduledCode.RunAsync(static call => InvokeAsync(call.turn, call.trace), (turn, trace));
 }

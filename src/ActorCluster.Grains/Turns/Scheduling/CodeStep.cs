@@ -16,11 +16,17 @@ sealed class CodeStep(ScheduledCode code) : GrainContext
 
     public void RunAsTask(SendOrPostCallback callback, object? state)
     {
-        var task = new Task(() => Run(callback, state), TaskCreationOptions.DenyChildAttach);
+        var task = new Task(RunInContext, (this, callback, state), TaskCreationOptions.DenyChildAttach);
         task.RunSynchronously(code.Scheduler);
 
         // The outer context reports the exception of an async void method.
-        if (task.IsFaulted) code.Context.Post(_ => task.GetAwaiter().GetResult(), null);
+        if (task.IsFaulted) code.Context.Post(static task => ((Task)task!).GetAwaiter().GetResult(), task);
+
+        static void RunInContext(object? packed)
+        {
+            var (step, callback, state) = ((CodeStep, SendOrPostCallback, object?))packed!;
+            step.Run(callback, state);
+        }
     }
 
     /// <summary>

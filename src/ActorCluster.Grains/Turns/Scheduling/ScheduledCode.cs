@@ -34,23 +34,11 @@ sealed class ScheduledCode(GrainContext context)
     }
 
     /// <summary>Starts code in the current context. The task completes outside the scheduler, so the runtime's own code never runs in it.</summary>
-    public static Task<T> RunAsync<T>(Func<Task<T>> code)
-    {
-        if (SynchronizationContext.Current is not GrainContext current) return code();
-        var scheduled = new ScheduledCode(current.Unscheduled);
-        var done = new TaskCompletionSource<T>();
-        scheduled.RunSlice(() => scheduled.RunStep(state => _ = AwaitAsync(), null));
-        return done.Task;
+    public static ValueTask<T> RunAsync<TState, T>(Func<TState, ValueTask<T>> code, TState state) =>
+        SynchronizationContext.Current is GrainContext current ? new FirstStep<TState, T>(new(current.Unscheduled), code, state).Run() : code(state);
 
-        async Task AwaitAsync()
-        {
-            var task = StartAsync();
-            await ((Task)task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            scheduled.RunningSlice!.Finish = () => done.SetFromTask(task);
-        }
-
-        async Task<T> StartAsync() => await code();
-    }
+    /// <inheritdoc cref="RunAsync{TState, T}"/>
+    public static Task<T> RunAsync<T>(Func<Task<T>> code) => RunAsync(static code => new ValueTask<T>(code()), code).AsTask();
 
     /// <summary>Queues code behind the work of the context.</summary>
     public void Post(Action code)
@@ -60,7 +48,7 @@ sealed class ScheduledCode(GrainContext context)
             _ =>
             {
                 Interlocked.Decrement(ref _posted);
-                RunSlice(code);
+                RunSlice(static code => code(), code);
             },
             null);
     }
@@ -74,12 +62,12 @@ sealed class ScheduledCode(GrainContext context)
 
     void RunStep(SendOrPostCallback code, object? state) => new CodeStep(this).RunAsTask(code, state);
 
-    void RunSlice(Action first)
+    void RunSlice<TState>(Action<TState> first, TState argument)
     {
         var slice = _innermost = new Slice(this, _innermost);
         try
         {
-            first();
+            first(argument);
             while (slice.HasResumed)
             {
                 var (code, state) = slice.Resumed.Dequeue();
@@ -92,6 +80,43 @@ sealed class ScheduledCode(GrainContext context)
         }
 
         slice.Finish?.Invoke();
+    }
+
+    /// <summary>Most code ends within its first step, and then needs no task for its result.</summary>
+    sealed class FirstStep<TState, T>(ScheduledCode scheduled, Func<TState, ValueTask<T>> code, TState state)
+    {
+        ValueTask<T> _result;
+
+        public ValueTask<T> Run()
+        {
+            scheduled.RunSlice(static first => first.RunStep(), this);
+            return _result;
+        }
+
+        void RunStep() => scheduled.RunStep(static first => ((FirstStep<TState, T>)first!).Start(), this);
+
+        void Start()
+        {
+            try
+            {
+                _result = code(state);
+            }
+            catch (Exception e)
+            {
+                _result = ValueTask.FromException<T>(e);
+            }
+
+            if (_result.IsCompleted) return;
+            var done = new TaskCompletionSource<T>();
+            _ = AwaitAsync(_result.AsTask(), done);
+            _result = new(done.Task);
+        }
+
+        async Task AwaitAsync(Task<T> task, TaskCompletionSource<T> done)
+        {
+            await ((Task)task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            scheduled.RunningSlice!.Finish = () => done.SetFromTask(task);
+        }
     }
 
     sealed class Slice(ScheduledCode code, Slice? outer)
