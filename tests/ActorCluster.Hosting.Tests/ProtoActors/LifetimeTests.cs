@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
@@ -45,6 +46,28 @@ public sealed class LifetimeTests
         Assert.True(Volatile.Read(ref hasSaved));
 
         Task<Toggled> ToggleAsync(string identity, string kind) => cluster.RequestAsync<Toggled>(identity, kind, new Toggle(), Soon);
+    }
+
+    [Fact]
+    public async Task Actors_that_have_stopped_keep_no_memory()
+    {
+        var contexts = new ConcurrentQueue<WeakReference>();
+        var singleUse = Props.FromFunc(context =>
+        {
+            if (context.Message is not Toggle) return Task.CompletedTask;
+            contexts.Enqueue(new WeakReference(context));
+            context.Respond(new Toggled());
+            context.Poison(context.Self);
+            return Task.CompletedTask;
+        });
+        await using var hosts = new Hosts(1, services => services.AddGrain<Lamp>("lamp").AddProtoActors(proto => proto.AddKind("once", singleUse)));
+        await hosts.StartAsync();
+
+        foreach (var identity in Hosts.Identities("x", 50)) await hosts.Clusters[0].RequestAsync<Toggled>(identity, "once", new Toggle(), Soon);
+
+        // The last messages of the node's actors and threads can refer to the newest ones.
+        Assert.Equal(50, contexts.Count);
+        await UntilCollectedAsync([.. contexts.Take(10)]);
     }
 
     [Fact]

@@ -15,8 +15,13 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
     /// <summary>The running actors by their names.</summary>
     readonly Dictionary<string, (Activation Activation, PlainReplyGate Gate)> _running = new(StringComparer.Ordinal);
 
-    /// <summary>Notifies the host actor that a plain actor could not start.</summary>
-    internal sealed record StartFailed(Activation Activation, Exception Reason, Action<PID?, Failure?> Started);
+    /// <summary>The actors that have not replied yet, by their names, and the receivers of their outcomes.</summary>
+    readonly Dictionary<string, (Activation Activation, Action<PID?, Failure?> Started)> _starting = new(StringComparer.Ordinal);
+
+    readonly PlainGrainSupervision _supervision = SupervisionFor(context.System.Root, context.Self);
+
+    /// <summary>Notifies the host actor that a plain actor could not start, or could not start again after it had failed.</summary>
+    internal sealed record StartFailed(PID Actor, Exception Reason);
 
     /// <summary>Returns the gate of a running actor, or null.</summary>
     public PlainReplyGate? GateOf(Activation activation) => _running.GetValueOrDefault(activation.Address.Id).Gate;
@@ -46,10 +51,11 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
 
     public void Handle(StartFailed failed)
     {
-        var activation = failed.Activation;
-        context.System.Root.Stop(host.PidOf(activation));
+        context.System.Root.Stop(failed.Actor);
+        _starting.Remove(failed.Actor.Id, out var starting);
+        if ((starting.Activation ?? _running.GetValueOrDefault(failed.Actor.Id).Activation) is not { } activation) return;
         node.FaultLog.Threw(activation.Kind, activation.Identity, "its activation", failed.Reason);
-        failed.Started(null, GrainInstanceFactory.FailureOf(activation, failed.Reason));
+        starting.Started?.Invoke(null, GrainInstanceFactory.FailureOf(activation, failed.Reason));
     }
 
     /// <summary>Handles the stop of a watched actor.</summary>
@@ -71,10 +77,12 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
             host.Stop(activation, DeactivationReason.Moved);
     }
 
+    static PlainGrainSupervision SupervisionFor(IRootContext root, PID host) =>
+        new((actor, reason) => root.Send(host, new StartFailed(actor, reason)));
+
     void Spawn(Activation activation, ActivatedClusterKind kind, PlainReplyGate gate, Action<PID?, Failure?> started)
     {
-        var (root, self) = (context.System.Root, context.Self);
-        var hasFailed = false;
+        var root = context.System.Root;
         activation.HasDeactivationWork = true; // Any actor may handle Stopping, which a node's stop then waits for.
         var props = kind.Props
             .WithReceiverMiddleware(next => (receiver, envelope) =>
@@ -83,9 +91,10 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
                 return next(receiver, envelope);
             })
             .WithSenderMiddleware(gate.Gate)
-            .WithGuardianSupervisorStrategy(new PlainGrainSupervision(reason => root.Send(self, new StartFailed(activation, reason, Fail))));
+            .WithGuardianSupervisorStrategy(_supervision);
         var identity = ClusterIdentity.Create(activation.Identity, activation.Kind);
         var pid = root.SpawnNamed(props, activation.Address.Id, spawned => spawned.Set(identity));
+        _starting[pid.Id] = (activation, started);
 
         // The actor replies once it has started. If it cannot start, its supervisor reports that first.
         var timeout = node.Options.ActivationTimeout;
@@ -95,9 +104,12 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
             {
                 // This queues behind the supervisor's report, which has the actual cause.
                 var late = new TimeoutException($"it did not start within {timeout.TotalMilliseconds:0} ms");
-                context.Send(self, new StartFailed(activation, late, Fail));
+                context.Send(context.Self, new StartFailed(pid, late));
+                return;
             }
-            else if (activation.State != ActivationState.Activating)
+
+            if (!_starting.Remove(pid.Id)) return;
+            if (activation.State != ActivationState.Activating)
             {
                 root.Stop(pid);
                 started(null, null);
@@ -110,12 +122,6 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
                 started(pid, null);
             }
         });
-
-        void Fail(PID? none, Failure? failure)
-        {
-            if (!hasFailed) started(none, failure);
-            hasFailed = true;
-        }
     }
 
     /// <summary>Calls the application's predicate. The task carries both its synchronous and its asynchronous exceptions.</summary>

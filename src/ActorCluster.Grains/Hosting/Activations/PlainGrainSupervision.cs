@@ -3,10 +3,11 @@ using Proto;
 namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
-/// Supervises a plain virtual actor. An actor that fails to start is stopped and its failure is reported immediately, so that the caller gets a typed
+/// Supervises plain virtual actors. An actor that fails to start is stopped and its failure is reported immediately, so that the caller gets a typed
 /// error with the cause instead of a timeout. An actor that fails later is restarted a limited number of times.
 /// </summary>
-sealed class PlainGrainSupervision(Action<Exception> startFailed) : ISupervisorStrategy
+/// <remarks>Proto.Actor keeps a guardian for each instance until its system ends, so all actors of a node must share one.</remarks>
+sealed class PlainGrainSupervision(Action<PID, Exception> startFailed) : ISupervisorStrategy
 {
     readonly ISupervisorStrategy _later = new OneForOneStrategy((_, _) => SupervisorDirective.Restart, 10, TimeSpan.FromSeconds(10));
 
@@ -14,7 +15,7 @@ sealed class PlainGrainSupervision(Action<Exception> startFailed) : ISupervisorS
     {
         if (message is Started)
         {
-            startFailed(reason);
+            startFailed(child, reason);
             supervisor.StopChildren(child);
             return;
         }
