@@ -85,12 +85,13 @@ sealed class ScheduledCode(GrainContext context)
     /// <summary>Most code ends within its first step, and then needs no task for its result.</summary>
     sealed class FirstStep<TState, T>(ScheduledCode scheduled, Func<TState, ValueTask<T>> code, TState state)
     {
-        ValueTask<T> _result;
+        T? _value;
+        Task<T>? _task;
 
         public ValueTask<T> Run()
         {
             scheduled.RunSlice(static first => first.RunStep(), this);
-            return _result;
+            return _task is null ? new(_value!) : new(_task);
         }
 
         void RunStep() => scheduled.RunStep(static first => ((FirstStep<TState, T>)first!).Start(), this);
@@ -99,21 +100,20 @@ sealed class ScheduledCode(GrainContext context)
         {
             try
             {
-                _result = code(state);
+                var started = code(state);
+                if (started.IsCompletedSuccessfully) _value = started.Result;
+                else _ = AwaitAsync(started.AsTask());
             }
             catch (Exception e)
             {
-                _result = ValueTask.FromException<T>(e);
+                _task = Task.FromException<T>(e);
             }
-
-            if (_result.IsCompleted) return;
-            var done = new TaskCompletionSource<T>();
-            _ = AwaitAsync(_result.AsTask(), done);
-            _result = new(done.Task);
         }
 
-        async Task AwaitAsync(Task<T> task, TaskCompletionSource<T> done)
+        async Task AwaitAsync(Task<T> task)
         {
+            var done = new TaskCompletionSource<T>();
+            _task = done.Task;
             await ((Task)task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             scheduled.RunningSlice!.Finish = () => done.SetFromTask(task);
         }
