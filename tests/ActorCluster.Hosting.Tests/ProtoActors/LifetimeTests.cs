@@ -65,8 +65,9 @@ public sealed class LifetimeTests
 
         foreach (var identity in Hosts.Identities("x", 50)) await hosts.Clusters[0].RequestAsync<Toggled>(identity, "once", new Toggle(), Soon);
 
-        // The last messages of the node's actors and threads can refer to the newest ones.
         Assert.Equal(50, contexts.Count);
+
+        // The last messages of the node's actors and threads can refer to the newest ones.
         await UntilCollectedAsync([.. contexts.Take(10)]);
     }
 

@@ -15,12 +15,12 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
     /// <summary>The running actors by their names.</summary>
     readonly Dictionary<string, (Activation Activation, PlainReplyGate Gate)> _running = new(StringComparer.Ordinal);
 
-    /// <summary>The actors that have not replied yet, by their names, and the receivers of their outcomes.</summary>
+    /// <summary>The actors that have not confirmed their start yet, by their names, and the receivers of their outcomes.</summary>
     readonly Dictionary<string, (Activation Activation, Action<PID?, Failure?> Started)> _starting = new(StringComparer.Ordinal);
 
     readonly PlainGrainSupervision _supervision = SupervisionFor(context.System.Root, context.Self);
 
-    /// <summary>Notifies the host actor that a plain actor could not start, or could not start again after it had failed.</summary>
+    /// <summary>Notifies the host actor that a plain actor could not start.</summary>
     internal sealed record StartFailed(PID Actor, Exception Reason);
 
     /// <summary>Returns the gate of a running actor, or null.</summary>
@@ -51,11 +51,12 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
 
     public void Handle(StartFailed failed)
     {
+        // The supervisor and the unanswered request both report the same failure, and the first has its cause.
+        if (!_starting.Remove(failed.Actor.Id, out var starting)) return;
+        var (activation, started) = starting;
         context.System.Root.Stop(failed.Actor);
-        _starting.Remove(failed.Actor.Id, out var starting);
-        if ((starting.Activation ?? _running.GetValueOrDefault(failed.Actor.Id).Activation) is not { } activation) return;
         node.FaultLog.Threw(activation.Kind, activation.Identity, "its activation", failed.Reason);
-        starting.Started?.Invoke(null, GrainInstanceFactory.FailureOf(activation, failed.Reason));
+        started(null, GrainInstanceFactory.FailureOf(activation, failed.Reason));
     }
 
     /// <summary>Handles the stop of a watched actor.</summary>
