@@ -3,6 +3,7 @@ using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Cluster;
 
@@ -69,6 +70,28 @@ public sealed class LifetimeTests
 
         // The last messages of the node's actors and threads can refer to the newest ones.
         await UntilCollectedAsync([.. contexts.Take(10)]);
+    }
+
+    [Fact]
+    public async Task An_exception_of_a_running_actor_is_logged_and_so_is_one_of_its_restart()
+    {
+        using var log = new LogEntries();
+        var starts = 0;
+        var fragile = Props.FromFunc(context => context.Message switch
+        {
+            Started when Interlocked.Increment(ref starts) == 2 => throw new IOException("the socket is loose"),
+            Toggle => throw new InvalidOperationException("the bulb has burst"),
+            _ => Task.CompletedTask,
+        });
+        await using var hosts = new Hosts(1, services => services
+            .AddSingleton<ILoggerFactory>(log).AddGrain<Lamp>("lamp").AddProtoActors(proto => proto.AddKind("fragile", fragile)));
+        await hosts.StartAsync();
+        var cluster = hosts.Clusters[0];
+
+        cluster.System.Root.Send((await UntilAsync(() => cluster.GetAsync("hall", "fragile", Soon), pid => pid is not null))!, new Toggle());
+
+        await log.FirstWithAsync("fragile/hall", nameof(Toggle), "the bulb has burst");
+        await log.FirstWithAsync("fragile/hall", "the socket is loose");
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
@@ -18,7 +19,7 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
     /// <summary>The actors that have not confirmed their start yet, by their names, and the receivers of their outcomes.</summary>
     readonly Dictionary<string, (Activation Activation, Action<PID?, Failure?> Started)> _starting = new(StringComparer.Ordinal);
 
-    readonly PlainGrainSupervision _supervision = SupervisionFor(context.System.Root, context.Self);
+    readonly PlainGrainSupervision _supervision = SupervisionFor(context.System.Root, context.Self, node.FaultLog);
 
     /// <summary>Notifies the host actor that a plain actor could not start.</summary>
     internal sealed record StartFailed(PID Actor, Exception Reason);
@@ -78,8 +79,8 @@ sealed class PlainActors(IContext context, NodeContext node, KindHosts hosts, Ac
             host.Stop(activation, DeactivationReason.Moved);
     }
 
-    static PlainGrainSupervision SupervisionFor(IRootContext root, PID host) =>
-        new((actor, reason) => root.Send(host, new StartFailed(actor, reason)));
+    static PlainGrainSupervision SupervisionFor(IRootContext root, PID host, HandlerLog log) =>
+        new((actor, reason) => root.Send(host, new StartFailed(actor, reason)), log);
 
     void Spawn(Activation activation, ActivatedClusterKind kind, PlainReplyGate gate, Action<PID?, Failure?> started)
     {

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Model;
 using Proto;
 
 namespace ActorCluster.Grains.Hosting;
@@ -7,7 +9,7 @@ namespace ActorCluster.Grains.Hosting;
 /// error with the cause instead of a timeout. An actor that fails later is restarted a limited number of times.
 /// </summary>
 /// <remarks>Proto.Actor keeps a guardian for each instance until its system ends, so all actors of a node must share one.</remarks>
-sealed class PlainGrainSupervision(Action<PID, Exception> startFailed) : ISupervisorStrategy
+sealed class PlainGrainSupervision(Action<PID, Exception> startFailed, HandlerLog log) : ISupervisorStrategy
 {
     readonly ISupervisorStrategy _later = new OneForOneStrategy((_, _) => SupervisorDirective.Restart, 10, TimeSpan.FromSeconds(10));
 
@@ -20,6 +22,9 @@ sealed class PlainGrainSupervision(Action<PID, Exception> startFailed) : ISuperv
             return;
         }
 
+        // Proto.Actor logs a restart only as information.
+        if (GrainAddress.TryParse(child.Id, out var actor, out _))
+            log.Threw(actor.Kind, actor.Identity, MessageEnvelope.UnwrapMessage(message)?.GetType().Name ?? "its code", reason);
         _later.HandleFailure(supervisor, child, rs, reason, message);
     }
 }
