@@ -20,14 +20,14 @@ public sealed class TemplateStorageTests(Installation installed)
     {
         var withoutLibrary = installed.CopyShopWithout("librocksdb");
         using var http = new HttpClient { BaseAddress = _web };
-        using (var app = await StartAsync(withoutLibrary))
+        using (var app = await StartAsync(withoutLibrary, http))
         {
             Assert.Matches(@"in memory.*rejects writes at \d+ MiB", await app.LineAsync("native library"));
             await AddAsync(http, "first");
             await UntilAsync(() => HealthAsync(http), health => health == "Degraded");
         }
 
-        using (await StartAsync("out/Shop.dll"))
+        using (await StartAsync("out/Shop.dll", http))
         {
             for (var cart = 0; cart < Carts; cart++) await AddAsync(http, $"cart-{cart}");
             await UntilAsync(() => Directory.GetFiles(Path.Combine(_data, "snapshots"), "*.snapshot").Any(HasRowFiles));
@@ -38,7 +38,8 @@ public sealed class TemplateStorageTests(Installation installed)
         Assert.Equal(2, code);
         Assert.Contains("native library", output, StringComparison.Ordinal);
 
-        using (await StartAsync("out/Shop.dll")) Assert.Contains(Sku, await http.GetStringAsync("/carts/cart-0"), StringComparison.Ordinal);
+        using (await StartAsync("out/Shop.dll", http))
+            Assert.Contains(Sku, await http.GetStringAsync("/carts/cart-0"), StringComparison.Ordinal);
     }
 
     static bool HasRowFiles(string snapshot) => Directory.Exists($"{snapshot}.files");
@@ -55,11 +56,12 @@ public sealed class TemplateStorageTests(Installation installed)
         return await response.Content.ReadAsStringAsync();
     }
 
-    async Task<Command> StartAsync(string assembly)
+    /// <summary>Waits as a load balancer does. A restarted node is Up before it has applied its log, which delays an earlier call.</summary>
+    async Task<Command> StartAsync(string assembly, HttpClient http)
     {
         var app = Command.Start(installed.Folder("Shop"), "dotnet", ArgumentsOf(assembly));
-        await app.LineAsync("is Up in cluster");
         await app.LineAsync("Now listening on");
+        await UntilAsync(() => HealthAsync(http), health => health is "Healthy" or "Degraded");
         return app;
     }
 
