@@ -120,7 +120,7 @@ public sealed class Installation : IAsyncLifetime
         if (Environment.GetEnvironmentVariable("PACKAGES_FROM_GIT") != "1")
             return await Command.RunAsync(Build.RepositoryRoot, "dotnet", "pack", "-c", Build.Configuration, "--no-build", "-o", Feed);
         await Command.RunAsync(_root, "git", "clone", "--quiet", new Uri(Build.RepositoryRoot).AbsoluteUri, "clone");
-        return await Command.RunAsync(Folder("clone"), "dotnet", "pack", "-c", "Release", "-o", Feed, "-p:UseSharedCompilation=true");
+        return await Command.RunAsync(Folder("clone"), "dotnet", "pack", "-c", "Release", "-o", Feed);
     }
 
     string AddressAt(int node) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_port + node}");

@@ -17,9 +17,8 @@ public sealed class Command : IDisposable
     {
         var start =
             new ProcessStartInfo(file, arguments) { WorkingDirectory = directory, RedirectStandardOutput = true, RedirectStandardError = true };
-        // No build server may outlive the command.
+        // No node of MSBuild may outlive the command. The compiler's server is shared, because starting it takes most of a small build's time.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        start.Environment["UseSharedCompilation"] = "false";
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         _process = Process.Start(start)!;
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
