@@ -37,14 +37,23 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>Logs an exception of a grain's code and records it on the turn's span.</summary>
     public void Threw(string kind, string identity, string method, Exception error, Activity? span = null, ExceptionDetail? described = null)
     {
+        // An exception that the application lets its callers catch is a part of the grain's contract.
+        var level = ApplicationExceptions.IsOptedIn(error.GetType()) ? LogLevel.Debug : LogLevel.Warning;
+        Record(level, kind, identity, method, error, span, described);
+    }
+
+    /// <summary>Logs an exception of code that has no caller to catch it, which is a fault whatever its type.</summary>
+    public void ThrewUnobserved(string kind, string identity, string method, Exception error) =>
+        Record(LogLevel.Warning, kind, identity, method, error, span: null, described: null);
+
+    void Record(LogLevel level, string kind, string identity, string method, Exception error, Activity? span, ExceptionDetail? described)
+    {
         if (MemoryShortage.Caused(error)) OnOutOfMemory?.Invoke();
 
         // A constructor that is invoked through a type parameter has its exception wrapped.
         described ??= ExceptionDetails.Of(error is TargetInvocationException { InnerException: { } inner } ? inner : error);
         Recent.Add(kind, identity, method, described, span?.TraceId.ToString());
         span?.AddException(error);
-        // An exception that the application lets its callers catch is a part of the grain's contract.
-        var level = ApplicationExceptions.IsOptedIn(error.GetType()) ? LogLevel.Debug : LogLevel.Warning;
         if (logger.IsEnabled(level) && IsDue(kind, method, error.GetType().ToString(), out var suppressed))
             LogThrew(logger, level, error, kind, Printable.Of(identity), method, suppressed);
     }

@@ -127,5 +127,5 @@ sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
 
     ICrashWatch WatchCrashes() => Services.Crashes.Watch(calls.Activation);
 
-    void Report(Exception error) => Services.FaultLog.Threw(calls.Activation.Kind, calls.Activation.Identity, Name, error);
+    void Report(Exception error) => Services.FaultLog.ThrewUnobserved(calls.Activation.Kind, calls.Activation.Identity, Name, error);
 }

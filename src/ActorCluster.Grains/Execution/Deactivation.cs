@@ -87,7 +87,7 @@ sealed class Deactivation
         call.Deadline?.Stop();
         call.Trace?.End(call.Result?.Failure);
         if (error is null) return;
-        Services.FaultLog.Threw(Grain.Kind, Grain.Identity, call.Method, error);
+        Services.FaultLog.ThrewUnobserved(Grain.Kind, Grain.Identity, call.Method, error);
         call.Deadline?.Abort();
         _calls.Runner.Context.ContinueWithout(_calls.Runner.Context.RunningItem);
     }

@@ -207,7 +207,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            services.FaultLog.Threw(Grain.Kind, Grain.Identity, "an async void method", e);
+            services.FaultLog.ThrewUnobserved(Grain.Kind, Grain.Identity, "an async void method", e);
         }
     }
 

@@ -80,7 +80,7 @@ public sealed class LifetimeTests
         var fragile = Props.FromFunc(context => context.Message switch
         {
             Started when Interlocked.Increment(ref starts) == 2 => throw new IOException("the socket is loose"),
-            Toggle => throw new InvalidOperationException("the bulb has burst"),
+            Toggle => throw new BurstException(),
             _ => Task.CompletedTask,
         });
         await using var hosts = new Hosts(1, services => services
@@ -90,8 +90,8 @@ public sealed class LifetimeTests
 
         cluster.System.Root.Send((await UntilAsync(() => cluster.GetAsync("hall", "fragile", Soon), pid => pid is not null))!, new Toggle());
 
-        await log.FirstWithAsync("fragile/hall", nameof(Toggle), "the bulb has burst");
         await log.FirstWithAsync("fragile/hall", "the socket is loose");
+        Assert.Single(log.With("fragile/hall", nameof(Toggle), "the bulb has burst"));
     }
 
     [Fact]
@@ -100,4 +100,8 @@ public sealed class LifetimeTests
         foreach (var options in new GrainKindOptions[] { new() { MaxCalls = 1 }, new() { Idle = TimeSpan.Zero } })
             Assert.Throws<ArgumentException>(() => new ServiceCollection().AddGrain<Lamp>("lamp", options));
     }
+
+    /// <summary>A grain's caller could catch this, but the caller of a plain actor never gets it.</summary>
+    [GrainException]
+    public sealed class BurstException() : Exception("the bulb has burst");
 }

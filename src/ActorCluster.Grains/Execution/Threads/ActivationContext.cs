@@ -92,7 +92,7 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            services.FaultLog.Threw(grain.Kind, grain.Identity, "an async void method", e);
+            services.FaultLog.ThrewUnobserved(grain.Kind, grain.Identity, "an async void method", e);
         }
         finally
         {

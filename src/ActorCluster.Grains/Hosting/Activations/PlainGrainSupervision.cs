@@ -24,7 +24,7 @@ sealed class PlainGrainSupervision(Action<PID, Exception> startFailed, HandlerLo
 
         // Proto.Actor logs a restart only as information.
         if (GrainAddress.TryParse(child.Id, out var actor, out _))
-            log.Threw(actor.Kind, actor.Identity, MessageEnvelope.UnwrapMessage(message)?.GetType().ToString() ?? "its code", reason);
+            log.ThrewUnobserved(actor.Kind, actor.Identity, MessageEnvelope.UnwrapMessage(message)?.GetType().ToString() ?? "its code", reason);
         _later.HandleFailure(supervisor, child, rs, reason, message);
     }
 }
