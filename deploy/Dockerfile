@@ -1,4 +1,4 @@
-# Builds the standalone node and actorctl. Run from the repository root: docker build -f deploy/Dockerfile -t actorcluster:0.8.0 .
+# Builds the standalone node and actorctl. Run from the repository root: docker build -f deploy/Dockerfile -t actorcluster:0.9.0 .
 # For an application with its own grains, see examples/Shop/Dockerfile
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /src

@@ -4,7 +4,7 @@ name: actorcluster
 
 x-image: &image
   build: { context: .., dockerfile: deploy/Dockerfile }
-  image: actorcluster:0.8.0
+  image: actorcluster:0.9.0
 
 x-node: &node
   <<: *image

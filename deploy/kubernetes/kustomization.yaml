@@ -7,4 +7,4 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [statefulset.yaml]
 # Set the registry to which you pushed the image from deploy/Dockerfile:
-# images: [{ name: actorcluster, newName: registry.example.com/actorcluster, newTag: "0.8.0" }]
+# images: [{ name: actorcluster, newName: registry.example.com/actorcluster, newTag: "0.9.0" }]

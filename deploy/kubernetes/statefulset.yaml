@@ -57,7 +57,7 @@ spec:
           labelSelector: { matchLabels: { app: actorcluster } }
       containers:
         - name: node
-          image: actorcluster:0.8.0   # a fixed version, so that a pod that restarts does not upgrade itself
+          image: actorcluster:0.9.0   # a fixed version, so that a pod that restarts does not upgrade itself
           env:
             # The standalone node and an application that hosts a node read the same variables.
             - { name: ActorCluster__Name, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

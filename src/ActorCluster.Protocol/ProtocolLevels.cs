@@ -4,8 +4,8 @@ namespace ActorCluster.Protocol;
 static class ProtocolLevels
 {
     /// <summary>The level of this build, which the greeting of a link names.</summary>
-    public const uint Current = 11;
+    public const uint Current = 12;
 
     /// <summary>The lowest level at which a cluster understands all requests of this build.</summary>
-    public const uint Oldest = 10;
+    public const uint Oldest = 11;
 }

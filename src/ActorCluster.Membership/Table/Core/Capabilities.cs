@@ -11,7 +11,7 @@ namespace ActorCluster.Membership;
 static class Capabilities
 {
     /// <summary>
-    /// The level of this build. Levels up to 10 are released and closed, so a new kind of command or a new meaning of one needs a higher level.
+    /// The level of this build. Levels up to 11 are released and closed, so a new kind of command or a new meaning of one needs a higher level.
     /// </summary>
     public const uint Current = ProtocolLevels.Current;
 
