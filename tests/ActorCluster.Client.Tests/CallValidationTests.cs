@@ -20,41 +20,10 @@ public sealed class CallValidationTests(CallValidationTests.OneNode cluster) : I
         public EchoWorker() => On<StringValue>(text => text);
     }
 
-    public sealed class OneNode : IAsyncLifetime
+    public sealed class OneNode() : SharedCluster(new ClusterBuilder().Partitions(1).RequestTimeout(TimeSpan.FromMinutes(1)).DefaultShutdown()
+        .Kinds(kinds => kinds.Add<EchoWorker>("echo", new() { Workers = 1 })).Connected(new() { RequestTimeout = TimeSpan.FromMinutes(1) }))
     {
-        readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-validation");
-
-        public ClusterNode Node { get; private set; } = null!;
-
-        public ActorClusterClient Client { get; private set; } = null!;
-
-        public async Task InitializeAsync()
-        {
-            var (address, timeout) = (Ports.TakeAddress(), TimeSpan.FromSeconds(60));
-            var options = new ActorClusterOptions
-            {
-                Name = "n1",
-                Listen = address,
-                Seeds = [address],
-                Expect = 1,
-                Partitions = 1,
-                DataDirectory = _directory.FullName,
-                RequestTimeout = timeout,
-            };
-            var kinds = new GrainKinds().Add<EchoWorker>("echo", new GrainKindOptions { Workers = 1 });
-            Node = new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds });
-            await Node.StartAsync();
-            await Node.Joined.WaitAsync(timeout);
-            Client = await ActorClusterClient.ConnectAsync([address], new ActorClusterClientOptions { RequestTimeout = timeout });
-            await Client.Tables.CreateAsync<Order>("orders", order => order.Id);
-        }
-
-        public async Task DisposeAsync()
-        {
-            await Client.DisposeAsync();
-            await Node.StopAsync();
-            _directory.Delete(recursive: true);
-        }
+        protected override Task PrepareAsync() => Client.Tables.CreateAsync<Order>("orders", order => order.Id);
     }
 
     Table<Order> Orders => cluster.Client.Tables.Of<Order>("orders");

@@ -9,22 +9,10 @@ using Proto.Remote;
 namespace ActorCluster.Client.Tests;
 
 /// <summary>Tests which actors a client can reach on a real node.</summary>
-public sealed class ClientAccessTests : IAsyncLifetime
+public sealed class ClientAccessTests(ClientAccessTests.OneNode cluster) : IClassFixture<ClientAccessTests.OneNode>
 {
-    InProcessCluster _cluster = null!;
-    ActorClusterClient _client = null!;
-
-    public async Task InitializeAsync()
-    {
-        _cluster = await InProcessCluster.StartWithDefaultsAsync(1, partitions: 1, kinds => kinds.Add<CallerGrain>("caller"));
-        _client = await ActorClusterClient.ConnectAsync([.. _cluster.Addresses]);
-    }
-
-    public async Task DisposeAsync()
-    {
-        await _client.DisposeAsync();
-        await _cluster.DisposeAsync();
-    }
+    public sealed class OneNode() : SharedCluster(
+        new ClusterBuilder().Partitions(1).DefaultShutdown().Kinds(kinds => kinds.Add<CallerGrain>("caller")).Connected(new()));
 
     [Theory]
     [InlineData("membership")]
@@ -39,12 +27,13 @@ public sealed class ClientAccessTests : IAsyncLifetime
     public async Task Actors_that_serve_members_only_are_closed_to_clients(string actor)
     {
         var refused = new TaskCompletionSource<ClientMessageRefused>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _cluster.Nodes[0].System.EventStream.Subscribe<ClientMessageRefused>(refused.SetResult);
+        var subscription = cluster.Node.System.EventStream.Subscribe<ClientMessageRefused>(refused.SetResult);
 
         var trouble = await Assert.ThrowsAnyAsync<DeadLetterException>(() => AskAsync<object>(actor, new GetMembers()));
 
         Assert.Contains("may not send", trouble.Message);
         Assert.Equal(actor, (await refused.Task).TargetId);
+        subscription.Unsubscribe();
     }
 
     [Fact]
@@ -63,7 +52,7 @@ public sealed class ClientAccessTests : IAsyncLifetime
     [Fact]
     public async Task A_client_cannot_impersonate_a_grain()
     {
-        await _client.Grains.CallAsync<StringValue>("caller", "c", new Empty());
+        await cluster.Client.Grains.CallAsync<StringValue>("caller", "c", new Empty());
         var found = await AskAsync<Located>("grains", new Locate { Kind = "caller", Identity = "c" });
         var call = new GrainCall
         {
@@ -80,5 +69,5 @@ public sealed class ClientAccessTests : IAsyncLifetime
     }
 
     Task<T> AskAsync<T>(string actor, IMessage question) =>
-        _client.Cluster.System.Root.RequestAsync<T>(PID.FromAddress(_cluster.Addresses[0], actor), question, Soon);
+        cluster.Client.Cluster.System.Root.RequestAsync<T>(PID.FromAddress(cluster.Address, actor), question, Soon);
 }

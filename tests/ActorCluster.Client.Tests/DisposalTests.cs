@@ -7,7 +7,7 @@ public sealed class DisposalTests
     [Fact]
     public async Task A_disposed_client_keeps_no_memory()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1);
+        await using var cluster = await new ClusterBuilder().StartAsync();
         var clients = new List<WeakReference>();
         for (var i = 0; i < 5; i++) clients.Add(await UseClientAsync(cluster));
 

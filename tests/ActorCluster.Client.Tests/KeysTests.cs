@@ -183,30 +183,9 @@ public sealed class KeysTests(KeysTests.OneNode node) : IClassFixture<KeysTests.
 
     static string Text(ReadOnlyMemory<byte> value) => Encoding.UTF8.GetString(value.Span);
 
-    public sealed class OneNode : IAsyncLifetime
+    public sealed class OneNode() : SharedCluster(new ClusterBuilder().InMemory().DefaultShutdown().Connected(new())
+        .Options(options => options.Keyspace = options.Keyspace with { MaxHistoryChanges = History }))
     {
         public const int History = 200;
-
-        InProcessCluster _cluster = null!;
-
-        public ActorClusterClient Client { get; private set; } = null!;
-
-        public string Address => _cluster.Addresses[0];
-
-        public async Task InitializeAsync()
-        {
-            _cluster = await InProcessCluster.StartWithDefaultsAsync(1, partitions: 4, configure: options =>
-            {
-                options.DataDirectory = ActorClusterOptions.InMemory;
-                options.Keyspace = options.Keyspace with { MaxHistoryChanges = History };
-            });
-            Client = await ActorClusterClient.ConnectAsync([Address]);
-        }
-
-        public async Task DisposeAsync()
-        {
-            await Client.DisposeAsync();
-            await _cluster.DisposeAsync();
-        }
     }
 }

@@ -15,15 +15,11 @@ public sealed class RealNodesTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await InProcessCluster.StartWithDefaultsAsync(3, partitions: 4);
-        _client = await ActorClusterClient.ConnectAsync([.. _cluster.Addresses], new() { RequestTimeout = TimeSpan.FromSeconds(60) });
+        _cluster = await new ClusterBuilder(3).DefaultShutdown().StartAsync();
+        _client = await _cluster.ConnectAsync(timeout: TimeSpan.FromSeconds(60));
     }
 
-    public async Task DisposeAsync()
-    {
-        await _client.DisposeAsync();
-        await _cluster.DisposeAsync();
-    }
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Grains_keys_and_admin_requests_work_from_a_client_and_survive_a_stopped_node()

@@ -56,17 +56,15 @@ public sealed class SameCallEverywhereTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         _end.SetResult();
-        await _client.DisposeAsync();
         await _cluster.DisposeAsync();
     }
 
     async Task StartAsync(TimeSpan requestTimeout)
     {
-        _cluster = await InProcessCluster.StartWithDefaultsAsync(
-            1, partitions: 1, kinds => kinds.Add("acting", () => new ActingGrain(this)), options => options.RequestTimeout = requestTimeout, _time);
+        _cluster = await new ClusterBuilder().RequestTimeout(requestTimeout).Partitions(1).DefaultShutdown()
+            .Kinds(kinds => kinds.Add("acting", () => new ActingGrain(this))).Clock(_time).StartAsync();
         await Node.Grains.CallAsync<Empty>("acting", "caller", new StringValue(), Soon); // The partition has its leader.
-        _client = await ActorClusterClient.ConnectAsync(
-            [.. _cluster.Addresses], new() { RequestTimeout = requestTimeout, AttemptTimeout = requestTimeout, Time = _time });
+        _client = await _cluster.ConnectWithAsync(new() { RequestTimeout = requestTimeout, AttemptTimeout = requestTimeout, Time = _time });
     }
 
     async Task<Exception?> FailureAsync(string from, string what, CancellationToken ct = default)

@@ -10,9 +10,9 @@ public sealed class SlowAdminTests
     {
         var disk = new StallingDisk();
         var time = new JumpingTime();
-        await using var cluster = await InProcessCluster.StartAsync(1, setup: (_, setup) => setup with { Files = disk });
+        await using var cluster = await new ClusterBuilder().Files(disk).StartAsync();
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout, Time = time });
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => members.Partitions!.Partitions.All(p => p.Holders.Count == 0));
+        await cluster.Nodes[0].KnowsAsync(members => members.Partitions!.Partitions.All(p => p.Holders.Count == 0));
 
         disk.IsStalled = true;
         var split = client.Admin.ChangePartitionAsync(new ChangePartition());

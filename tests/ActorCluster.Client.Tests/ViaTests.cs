@@ -11,24 +11,11 @@ public class ViaTests
     public async Task A_client_reaches_nodes_at_their_Via_addresses()
     {
         const string inside = "n1.invalid:4050";
-        var outside = Ports.TakeAddress();
-        var options = new ActorClusterOptions
-        {
-            Name = "n1",
-            Listen = outside,
-            Advertise = inside,
-            Seeds = [inside],
-            Expect = 1,
-            Partitions = 2,
-            DataDirectory = ActorClusterOptions.InMemory
-        };
-        await using var node = new ClusterNode(options, new ClusterNodeSetup());
-        await node.StartAsync();
-        await node.Joined.WaitAsync(Soon);
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(2).DefaultTimeouts()
+            .Options(o => (o.Advertise, o.Seeds) = (inside, [inside])).StartAsync();
 
-        await using var client = await ActorClusterClient.ConnectAsync(
-            [outside],
-            new() { Via = new Dictionary<string, string> { [inside] = outside }, RequestTimeout = TimeSpan.FromSeconds(30) });
+        var client = await cluster.ConnectWithAsync(
+            new() { Via = new Dictionary<string, string> { [inside] = cluster.Address }, RequestTimeout = TimeSpan.FromSeconds(30) });
         await client.Kv.PutAsync("a", "b"u8.ToArray(), Soon);
         Assert.Equal(2, (await client.Grains.CallAsync<CounterValue>("counter", "c", new CounterAdd { Amount = 2 })).Value);
         Assert.Equal(inside, Assert.Single((await client.Admin.MembersAsync()).Members_).Address);

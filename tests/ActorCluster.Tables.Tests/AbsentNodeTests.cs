@@ -17,10 +17,8 @@ public sealed class AbsentNodeTests
     [Fact]
     public async Task A_node_on_disk_receives_the_writes_that_it_missed_although_the_others_have_taken_snapshots()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            3,
-            configure: options => (options.Partitions, options.KeysOn, options.SnapshotEntries) = (1, StatePlace.Disk, 20),
-            setup: WithLittleMemory);
+        await using var cluster = await new ClusterBuilder(3).Partitions(1).Setup(WithLittleMemory)
+            .Options(options => (options.KeysOn, options.SnapshotEntries) = (StatePlace.Disk, 20)).StartAsync();
         for (var i = 0; i < 60; i++) await PutAsync(cluster.Nodes[0], $"large {i}", bytes: 100_000);
         await UntilAsync(() => cluster.Nodes.All(node => StatusOf(node)?.SnapshotBytes > 2_000_000));
         Assert.NotEmpty(Directory.GetFiles(Path.Combine(cluster.DataDirectory(0), "snapshots"), "*.sst", SearchOption.AllDirectories));
@@ -30,7 +28,7 @@ public sealed class AbsentNodeTests
         await UntilAsync(() => cluster.Nodes.Take(2).All(node => StatusOf(node)!.KeptLogBytes > 0));
 
         var committed = StatusOf(cluster.Nodes[0])!.CommitIndex;
-        var returned = cluster.Nodes[2] = await cluster.StartNodeAsync(2);
+        var returned = await cluster.StartNodeAsync(2);
         await UntilAsync(() => StatusOf(returned)?.AppliedIndex >= committed);
 
         // A received snapshot would have replaced the entries.
@@ -41,10 +39,7 @@ public sealed class AbsentNodeTests
     [Fact]
     public async Task Kept_entries_reject_no_write_and_stay_within_the_memory_for_logs()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            3,
-            configure: options => options.Partitions = 1,
-            setup: WithLittleMemory);
+        await using var cluster = await new ClusterBuilder(3).Partitions(1).Setup(WithLittleMemory).StartAsync();
         var (node, limit) = (cluster.Nodes[0], cluster.Nodes[0].Memory.Logs.Limit);
         Assert.Equal(8 << 20, limit);
         var count = (int)(limit * 2 / 100_000);
@@ -57,11 +52,11 @@ public sealed class AbsentNodeTests
         for (var i = 0; i < count * 55 / 100; i++) await PutAsync(node, "large 0", bytes: 100_000);
         await UntilAsync(() => StatusOf(node)!.LogBytes <= limit, () => $"{StatusOf(node)}");
 
-        var returned = cluster.Nodes[2] = await cluster.StartNodeAsync(2);
+        var returned = await cluster.StartNodeAsync(2);
         await UntilAsync(() => StatusOf(returned)?.AppliedIndex >= StatusOf(node)!.CommitIndex);
     }
 
-    static ClusterNodeSetup WithLittleMemory(int number, ClusterNodeSetup setup) => setup with { Memory = new MemoryBudget(MemoryBytes) };
+    static ClusterNodeSetup WithLittleMemory(ClusterNodeSetup setup) => setup with { Memory = new MemoryBudget(MemoryBytes) };
 
     static GroupStatus? StatusOf(ClusterNode node) => node.Groups.SingleOrDefault(group => group.Id.Value >= GroupId.FirstPartition)?.Status;
 

@@ -11,9 +11,9 @@ public sealed class AfterSplitsTests
     [Fact]
     public async Task The_tails_of_the_logs_leave_room_for_writes()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, configure: options => options.Partitions = 1, setup: (_, setup) => setup with { Memory = new MemoryBudget(160 << 20) });
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Partitions(1).Setup(setup => setup with { Memory = new MemoryBudget(160 << 20) })
+            .StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var node = cluster.Nodes[0];
         foreach (var partition in new uint[] { 0, 0, 1, 0, 1, 2, 3 }) await SplitAsync(node, client, partition);
 
@@ -27,8 +27,8 @@ public sealed class AfterSplitsTests
     [Fact]
     public async Task The_initial_state_of_the_new_partition_is_released()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => options.Partitions = 1);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Partitions(1).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var node = cluster.Nodes[0];
         await client.Kv.PutAsync("key", new byte[1]);
         WeakReference? initial = null;

@@ -47,10 +47,8 @@ public sealed class ClusterRestoreTests : IDisposable
     static async Task<StreamRead> ReadStreamAsync(InProcessCluster cluster, TableDefinition table) =>
         (await new TableShards(cluster.Nodes[0].Tables).ReadAsync(table, 0, new ReadStream { Stream = 1 }, default))!;
 
-    Task<InProcessCluster> StartAsync() => InProcessCluster.StartAsync(
-        1,
-        configure: o => (o.DataDirectory, o.Partitions, o.RequestTimeout) = (ActorClusterOptions.InMemory, 1, TimeSpan.FromMinutes(1)),
-        time: _clock);
+    Task<InProcessCluster> StartAsync() =>
+        new ClusterBuilder().InMemory().Partitions(1).RequestTimeout(TimeSpan.FromMinutes(1)).Clock(_clock).StartAsync();
 
     static Task<ActorClusterClient> ConnectAsync(InProcessCluster cluster) =>
         ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address], new() { RequestTimeout = TimeSpan.FromSeconds(60) });

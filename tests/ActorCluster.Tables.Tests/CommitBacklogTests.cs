@@ -14,10 +14,7 @@ public class CommitBacklogTests
     {
         const int commits = 2100;
         var time = new ManualChecks();
-        await using var cluster = await InProcessCluster.StartAsync(
-            1,
-            configure: o => (o.DataDirectory, o.Partitions, o.RequestTimeout) = (ActorClusterOptions.InMemory, 1, WaitTimeout),
-            time: time);
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(1).RequestTimeout(WaitTimeout).Clock(time).StartAsync();
         var (node, home) = (cluster.Nodes[0], new TableCaller.Place(TableKeys.RouteOf(1)));
         await Parallel.ForAsync(0, commits, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (number, ct) =>
         {

@@ -22,8 +22,7 @@ public sealed class CommitTimeTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await InProcessCluster.StartAsync(
-            1, configure: o => (o.DataDirectory, o.RequestTimeout) = (ActorClusterOptions.InMemory, TimeSpan.FromMinutes(1)), time: _clock);
+        _cluster = await new ClusterBuilder().InMemory().RequestTimeout(TimeSpan.FromMinutes(1)).Clock(_clock).StartAsync();
         _table.History = new TableHistory { SinceMs = _clock.NowMs, Days = 1 };
         Item[] orders = [.. Enumerable.Range(0, 20).Select(n => Orders.Order($"customer {n}", 1, "open"))];
         var apart = (await Tables.GroupAsync(_table, orders, default)).Select(partition => orders[partition.First()]).ToArray();

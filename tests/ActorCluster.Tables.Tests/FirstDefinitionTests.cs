@@ -10,8 +10,7 @@ public class FirstDefinitionTests
     [Fact]
     public async Task A_write_for_another_partition_is_rejected_while_its_table_is_being_defined()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, configure: o => (o.Partitions, o.RequestTimeout) = (2, TimeSpan.FromMinutes(1)));
+        await using var cluster = await new ClusterBuilder().Partitions(2).RequestTimeout(TimeSpan.FromMinutes(1)).StartAsync();
         var (tables, order) = (cluster.Nodes[0].Tables, Orders.Order("ann", 1));
         for (var id = 1ul; id <= 20; id++)
         {

@@ -46,7 +46,7 @@ public sealed class GrowthOnDiskTests
             await cluster.Nodes[0].DisposeAsync();
             cluster.Wipe(0);
             Directory.Move(image, cluster.DataDirectory(0));
-            cluster.Nodes[0] = await cluster.StartNodeAsync(0, Notes);
+            await cluster.StartNodeAsync(0);
             await SettledAsync(cluster, partitions: 2);
             await AssertRowsAsync(cluster.Nodes[0], Rows);
         }
@@ -144,7 +144,7 @@ public sealed class GrowthOnDiskTests
             () => $"snapshots {BytesOfFiles(cluster)}, databases {BytesOfFiles(cluster, "rows")}");
 
         await cluster.Nodes[0].DisposeAsync();
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0, Notes);
+        await cluster.StartNodeAsync(0);
         await SettledAsync(cluster, partitions: 1);
         await AssertRowsAsync(cluster.Nodes[0], 2);
     }
@@ -156,8 +156,7 @@ public sealed class GrowthOnDiskTests
         await FillAsync(cluster);
         var before = _files.BytesWritten;
 
-        var added = await cluster.StartNodeAsync(1, Notes, _files);
-        cluster.Nodes.Add(added);
+        var added = await cluster.StartNodeAsync(1, node => node.Files(_files));
         await UntilAsync(() => Partitions(added).Any(group => group.Status is { SnapshotIndex: > 0 } status && status.Voters.Contains(added.Uid)));
 
         Assert.InRange(_files.BytesWritten - before, 0, DataBytes / 20);
@@ -248,16 +247,12 @@ public sealed class GrowthOnDiskTests
         node.Membership.Current.Partitions?.Partitions is { } all && all.Count == partitions && all.All(p => p.CarriedBy == 0 && p.Holders.Count == 0)
         && Partitions(node).Count(group => !group.Status.Leader.IsNone) == partitions));
 
-    Task<InProcessCluster> StartAsync(int nodes, Action<ActorClusterOptions>? configure = null) => InProcessCluster.StartAsync(
-        nodes,
-        Notes,
-        options =>
+    Task<InProcessCluster> StartAsync(int nodes, Action<ActorClusterOptions>? configure = null) => new ClusterBuilder(nodes).Partitions(1)
+        .Kinds(Notes).Node(0, node => node.Files(_files)).Options(options =>
         {
-            (options.Partitions, options.KeysOn, options.GrainsOn) = (1, StatePlace.Disk, StatePlace.Disk);
+            (options.KeysOn, options.GrainsOn) = (StatePlace.Disk, StatePlace.Disk);
             options.Raft = options.Raft with { KeepTailEntries = 0 };
-            configure?.Invoke(options);
-        },
-        setup: (number, setup) => number == 0 ? setup with { Files = _files } : setup);
+        }).Options(configure).StartAsync();
 
     sealed class Note : ReplicatedGrain<BytesValue>
     {

@@ -32,7 +32,7 @@ public sealed class OrderPropertyTests
     public async Task Tables_agree_with_LINQ(string zone, int firstSeed)
     {
         using var local = new LocalZone(zone);
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder().InMemory().StartAsync();
         _tables = cluster.Nodes[0].TableClient;
         for (var round = 0; round < Sweep.Seeds(usual: 1, large: 30); round++)
         {

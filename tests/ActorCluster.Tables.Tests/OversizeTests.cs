@@ -22,8 +22,8 @@ public sealed class OversizeTests : IAsyncLifetime
 
     Table<Note> Notes => _cluster.Nodes[0].TableClient.Of("notes", new TableShape<Note>(note => note.Id));
 
-    public async Task InitializeAsync() => _cluster = await InProcessCluster.StartAsync(
-        1, configure: o => (o.DataDirectory, o.Partitions, o.RequestTimeout) = (ActorClusterOptions.InMemory, 1, TimeSpan.FromSeconds(30)));
+    public async Task InitializeAsync() => _cluster = await new ClusterBuilder().InMemory().Partitions(1).RequestTimeout(TimeSpan.FromSeconds(30))
+        .StartAsync();
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 

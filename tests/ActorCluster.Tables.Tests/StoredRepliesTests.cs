@@ -61,11 +61,8 @@ public sealed class StoredRepliesTests
             .Transaction.FirstRequestHash;
     }
 
-    Task<InProcessCluster> StartAsync() => InProcessCluster.StartAsync(1, kinds => kinds.Add<Counter>("counter"), time: _time, configure: options =>
-    {
-        (options.DataDirectory, options.Partitions) = (ActorClusterOptions.InMemory, 1);
-        options.Keyspace = options.Keyspace with { Splits = options.Keyspace.Splits with { Bytes = SplitBytes } };
-    });
+    Task<InProcessCluster> StartAsync() => new ClusterBuilder().InMemory().Partitions(1).Kinds(kinds => kinds.Add<Counter>("counter")).Clock(_time)
+        .Options(options => options.Keyspace = options.Keyspace with { Splits = options.Keyspace.Splits with { Bytes = SplitBytes } }).StartAsync();
 
     /// <summary>Advances the time in steps, after each of which the leader must commit what keeps its clocks running.</summary>
     async Task PassAsync(ClusterNode node, TimeSpan time)

@@ -11,7 +11,7 @@ public class TableCallerTests
     [Fact]
     public async Task Items_are_written_and_read_wherever_they_live()
     {
-        await using var cluster = await InProcessCluster.StartAsync(2, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder(2).InMemory().StartAsync();
         var (tables, table) = (cluster.Nodes[0].Tables, Orders.Table());
         var orders = Enumerable.Range(1, 20).Select(n => Orders.Order($"customer {n}", n, "open")).ToArray();
 

@@ -129,8 +129,8 @@ public sealed class TableMigrationTests
         await tables.Of<Reading>(Name).PutAsync(Readings[1], "at < :at", new { Readings[1].At });
     }
 
-    static Task<InProcessCluster> StartAsync(uint level = Capabilities.Current) => InProcessCluster.StartAsync(
-        1, configure: o => (o.DataDirectory, o.Membership) = (ActorClusterOptions.InMemory, o.Membership with { Capability = level }));
+    static Task<InProcessCluster> StartAsync(uint level = Capabilities.Current) =>
+        new ClusterBuilder().InMemory().Options(o => o.Membership = o.Membership with { Capability = level }).StartAsync();
 
     static TableClient OtherClient(InProcessCluster cluster) => new(cluster.Nodes[0].Tables, TimeProvider.System);
 

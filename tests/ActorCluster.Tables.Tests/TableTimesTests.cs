@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorCluster.Client;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Expressions.Parsing;
@@ -25,7 +24,7 @@ public sealed class TableTimesTests : IAsyncLifetime
     TableClient Tables => _cluster.Nodes[0].TableClient;
 
     public async Task InitializeAsync() =>
-        _cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        _cluster = await new ClusterBuilder().InMemory().StartAsync();
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
@@ -122,7 +121,7 @@ public sealed class TableTimesTests : IAsyncLifetime
     [Fact]
     public async Task A_grain_transaction_sees_its_own_write_under_an_equal_key()
     {
-        await using var client = await ActorClusterClient.ConnectAsync(_cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var client = await _cluster.ConnectAsync();
         await client.Tables.CreateAsync("bookings", Shape);
         var bookings = client.Tables.Of<Booking>("bookings");
         await client.RunTransactionAsync(async () =>

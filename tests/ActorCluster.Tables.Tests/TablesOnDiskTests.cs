@@ -24,14 +24,13 @@ public sealed class TablesOnDiskTests
     public async Task State_goes_from_disk_to_memory_and_back_by_a_restart_and_to_a_new_node()
     {
         var place = StatePlace.Disk;
-        await using var cluster = await InProcessCluster.StartAsync(1, Notes, options =>
+        await using var cluster = await new ClusterBuilder().Partitions(1).Kinds(Notes).Options(options =>
         {
-            options.Partitions = 1;
             options.SnapshotEntries = 10;
             options.PlacementInterval = TimeSpan.FromMilliseconds(50);
             options.TablesOn = options.KeysOn = options.GrainsOn = place;
             options.Raft = options.Raft with { KeepTailEntries = 0 }; // a follower that is behind needs a snapshot
-        });
+        }).StartAsync();
         var writes = 0;
         while (writes < Items || Partition(cluster.Nodes[0]).Status.SnapshotBytes < 1_000_000)
         {
@@ -43,14 +42,13 @@ public sealed class TablesOnDiskTests
         {
             place = next;
             await cluster.Nodes[0].DisposeAsync();
-            cluster.Nodes[0] = await cluster.StartNodeAsync(0, Notes);
+            await cluster.StartNodeAsync(0);
             await UntilAsync(cluster.Nodes[0], () => cluster.Nodes[0].Groups.Any(g => g.Id.Value >= GroupId.FirstPartition && g.Status.LeaderReady));
             await HasAllAsync(cluster.Nodes[0]);
         }
 
         place = StatePlace.Memory;
-        var newcomer = await cluster.StartNodeAsync(1, Notes);
-        cluster.Nodes.Add(newcomer);
+        var newcomer = await cluster.StartNodeAsync(1);
         await UntilAsync(newcomer, () =>
             newcomer.Groups.Any(g =>
                 g.Id.Value >= GroupId.FirstPartition && g.Status is { Suspicion: null, SnapshotIndex: > 0 } s && s.Voters.Contains(newcomer.Uid)));

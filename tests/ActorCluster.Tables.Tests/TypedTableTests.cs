@@ -13,7 +13,7 @@ public class TypedTableTests
     [Fact]
     public async Task A_program_keeps_its_objects_in_a_table()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder().InMemory().StartAsync();
         var tables = new TableClient(cluster.Nodes[0].Tables, TimeProvider.System);
         Assert.True(await tables.CreateAsync<Order>("orders", order => order.Customer, order => order.Number));
         Assert.False(await tables.CreateAsync<Order>("orders", order => order.Customer));
@@ -35,7 +35,7 @@ public class TypedTableTests
     [Fact]
     public async Task A_table_has_indexes_and_expiring_items()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder().InMemory().StartAsync();
         var tables = cluster.Nodes[0].TableClient;
         var shape = new TableShape<Ticket>(ticket => ticket.Id) { Expiry = ticket => ticket.GoesAt }.Index(
             "by_holder", ticket => ticket.Holder, ticket => ticket.Seat);
@@ -67,7 +67,7 @@ public class TypedTableTests
     [Fact]
     public async Task An_existing_table_is_extended_to_a_newer_shape()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder().InMemory().StartAsync();
         var tables = cluster.Nodes[0].TableClient;
         var older = tables.Of("tickets", new TableShape<Ticket>(ticket => ticket.Id));
         Ticket[] all = [.. Enumerable.Range(0, 3000).Select(n => new Ticket($"t{n}", "ann", n))];

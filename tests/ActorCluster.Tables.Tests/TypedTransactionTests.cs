@@ -15,7 +15,7 @@ public class TypedTransactionTests
     [Fact]
     public async Task A_client_writes_items_of_several_tables_atomically_and_once()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder().InMemory().StartAsync();
         await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
         var accounts = client.Tables.Of("accounts", new TableShape<Account>(account => account.Name));
         var journal = client.Tables.Of("journal", new TableShape<Booking>(booking => booking.Id));
