@@ -30,7 +30,7 @@ public sealed class ClockTests
     [Fact]
     public async Task A_leader_whose_clock_jumps_deletes_only_what_is_due_and_keeps_its_history()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, setup: (number, setup) => number == 0 ? setup with { Time = _clock } : setup);
+        await using var cluster = await new ClusterBuilder(3).Node(0, node => node.Clock(_clock)).StartAsync();
         var node = cluster.Nodes[0];
         await UntilAsync(() => node.Keyspace.Led.Any());
         await WriteAsync(node, number: 1, TimeSpan.FromHours(12));
@@ -47,8 +47,8 @@ public sealed class ClockTests
     public async Task A_reset_restores_reminders_history_and_expiry_and_lowers_no_version()
     {
         var brief = new GrainKindOptions { TimeToLive = TimeSpan.FromSeconds(10), Idle = TimeSpan.FromMilliseconds(50) };
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, kinds => kinds.Add("ticker", () => new Ticker(), brief), options => options.Partitions = 1, _clock);
+        await using var cluster = await new ClusterBuilder().Partitions(1).Kinds(kinds => kinds.Add("ticker", () => new Ticker(), brief))
+            .Clock(_clock).StartAsync();
         var node = cluster.Nodes[0];
         _clock.Shift(Year);
         await node.Grains.CallAsync<Empty>("ticker", "ticking", new Empty());

@@ -9,10 +9,10 @@ public abstract class CommandsOnANode(string group) : IAsyncLifetime
 
     InProcessCluster _cluster = null!;
 
-    protected string Address => _cluster.Addresses[0];
+    protected string Address => _cluster.Address;
 
     public async Task InitializeAsync() =>
-        _cluster = await InProcessCluster.StartWithDefaultsAsync(1, partitions: 2, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        _cluster = await new ClusterBuilder().InMemory().Partitions(2).DefaultShutdown().StartAsync();
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 

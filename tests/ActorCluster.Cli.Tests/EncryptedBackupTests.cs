@@ -178,19 +178,16 @@ public sealed class EncryptedBackupTests : IDisposable
     }
 
     Task<InProcessCluster> StartAsync(bool isContinuous, Action<ActorClusterOptions>? configure = null) =>
-        InProcessCluster.StartAsync(1, configure: options =>
+        new ClusterBuilder().InMemory().Partitions(2).Options(options =>
         {
-            (options.DataDirectory, options.Partitions) = (ActorClusterOptions.InMemory, 2);
             if (isContinuous) (options.BackupTo, options.BackupInterval) = (Backup, TimeSpan.FromMilliseconds(100));
             options.BackupKey = _keys.Length > 0 ? _folders.KeyFile(_keys) : null;
-            configure?.Invoke(options);
-        });
+        }).Options(configure).StartAsync();
 
     async Task RestartAsync(InProcessCluster cluster, string keys)
     {
-        await cluster.Nodes[0].StopAsync();
         _keys = keys;
-        await (cluster.Nodes[0] = await cluster.StartNodeAsync(0)).Joined.WaitAsync(WaitTimeout);
+        await cluster.RestartAsync(0);
     }
 
     /// <summary>Writes a key and a grain, and backs them up.</summary>

@@ -9,7 +9,7 @@ public sealed class LeadCommandTests
     [Fact]
     public async Task The_node_leads_when_the_command_ends_and_a_stopped_node_is_rejected()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: options => options.Partitions = 3);
+        await using var cluster = await new ClusterBuilder(3).Partitions(3).StartAsync();
         var (node, actorctl) = (cluster.Nodes[0], new CommandLine(cluster.Addresses[0]));
         await UntilAsync(() => node.Partitions().Partitions_ is [_, { LeaderName: not "" }, _]);
         var chosen = node.Partitions().Partitions_[1].LeaderName == "n2" ? "n1" : "n2";
@@ -21,7 +21,7 @@ public sealed class LeadCommandTests
 
         await cluster.Nodes[2].DisposeAsync();
         foreach (var other in cluster.Nodes[..2])
-            await InProcessCluster.KnowsAsync(other, members => members.FindCalled("n3")!.State != MemberState.Up);
+            await other.KnowsAsync(members => members.FindCalled("n3")!.State != MemberState.Up);
         var rejected = await actorctl.RunAsync("partitions", "lead", "1", "--on", "n3");
         Assert.Equal(ActorCtl.Failed, rejected.Code);
         Assert.Contains("n3 cannot lead partition 1", rejected.Errors, StringComparison.Ordinal);

@@ -23,11 +23,11 @@ public sealed class LostReplicaTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await InProcessCluster.StartAsync(3, configure: options =>
+        _cluster = await new ClusterBuilder(3).Partitions(2).Options(options =>
         {
-            (options.Partitions, options.PlacementInterval) = (2, TimeSpan.FromMilliseconds(100));
+            options.PlacementInterval = TimeSpan.FromMilliseconds(100);
             options.Membership = options.Membership with { Policy = new(GraceMs: 1000, StableMs: 100) };
-        });
+        }).StartAsync();
         var (node, time, logs) = (new NodeOperations(_cluster.Nodes[0]), TimeProvider.System, NullLoggerFactory.Instance);
         _api = new HttpApi(new HttpApiSettings("n1", WaitTimeout, Metrics: false), node, node, time, logs);
         _server = new HttpServer(_api, new HostPort("127.0.0.1", 0), tls: null, MemoryBudget.OfProcess(), time, logs);
@@ -66,7 +66,7 @@ public sealed class LostReplicaTests : IAsyncLifetime
 
         Assert.Equal(2, MeasureUnderReplicated());
 
-        _cluster.Nodes.Add(await _cluster.StartNodeAsync(3));
+        await _cluster.StartNodeAsync(3);
         await IsWholeAsync();
         Assert.Equal(0, MeasureUnderReplicated());
         Assert.All(_cluster.Nodes[0].Partitions().Partitions_, partition => Assert.Equal(["n1", "n2", "n4"], partition.ReplicaNames.Order()));
@@ -90,7 +90,7 @@ public sealed class LostReplicaTests : IAsyncLifetime
     public async Task A_completed_drain_is_no_loss()
     {
         await UntilAsync(async () => (await Ctl.RunAsync("drain", "n3")).Code == ActorCtl.Done);
-        await InProcessCluster.SeesAsync(_cluster.Nodes[0], "n3", MemberState.Removed);
+        await _cluster.Nodes[0].SeesAsync("n3", MemberState.Removed);
 
         await IsWholeAsync();
     }
@@ -113,7 +113,7 @@ public sealed class LostReplicaTests : IAsyncLifetime
     async Task LoseAsync()
     {
         await _cluster.Nodes[2].DisposeAsync();
-        await InProcessCluster.SeesAsync(_cluster.Nodes[0], "n3", MemberState.Removed);
+        await _cluster.Nodes[0].SeesAsync("n3", MemberState.Removed);
         await UntilAsync(() => _cluster.Nodes[0].Partitions().Partitions_.All(partition => partition.LeaderName is "n1" or "n2"));
     }
 

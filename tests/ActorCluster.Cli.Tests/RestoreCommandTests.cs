@@ -131,11 +131,10 @@ public sealed class RestoreCommandTests : IDisposable
         Assert.Contains("needs ://", errors, StringComparison.Ordinal);
     }
 
-    Task<InProcessCluster> StartAsync(bool isContinuous) => InProcessCluster.StartWithDefaultsAsync(1, partitions: 2, configure: options =>
+    Task<InProcessCluster> StartAsync(bool isContinuous) => new ClusterBuilder().InMemory().Partitions(2).DefaultShutdown().Options(options =>
     {
-        options.DataDirectory = ActorClusterOptions.InMemory;
         if (isContinuous) (options.BackupTo, options.BackupInterval) = (_folder, TimeSpan.FromMilliseconds(100));
-    });
+    }).StartAsync();
 
     static Task BackedUpAsync(InProcessCluster cluster)
     {

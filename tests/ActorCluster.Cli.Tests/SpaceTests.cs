@@ -1,5 +1,4 @@
 using ActorCluster.Cli.Tests.Inputs;
-using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
@@ -52,8 +51,8 @@ public sealed class SpaceTests
     [Fact]
     public async Task Four_nodes_warn_that_three_cannot_hold_their_data_and_keep_accepting_writes_after_a_loss()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            4, configure: options => Configure(options, partitions: 8), setup: (_, setup) => setup with { Memory = new(Small) });
+        await using var cluster = await new ClusterBuilder(4).Setup(setup => setup with { Memory = new(Small) })
+            .Options(options => Configure(options, partitions: 8)).StartAsync();
         var (node, actorctl) = (cluster.Nodes[0], new CommandLine(cluster.Addresses[0]));
         await UntilAsync(() => cluster.Nodes.All(each => each.Groups.Count >= 6));
         foreach (var batch in Enumerable.Range(0, 410).Chunk(10))
@@ -77,11 +76,8 @@ public sealed class SpaceTests
     {
         const int Grains = 30;
         var (place, memory) = (StatePlace.Memory, Small);
-        await using var cluster = await InProcessCluster.StartAsync(
-            3,
-            AddKinds,
-            options => Configure(options, partitions: 1, place),
-            setup: (_, setup) => setup with { Memory = new(memory) });
+        await using var cluster = await new ClusterBuilder(3).Kinds(AddKinds).Setup(setup => setup with { Memory = new(memory) })
+            .Options(options => Configure(options, partitions: 1, place)).StartAsync();
         var nodes = cluster.Nodes;
         for (var i = 0; i < Grains; i++) await nodes[0].Grains.Hoard($"h{i}").Put(Noise(i, 50_000));
 
@@ -110,7 +106,7 @@ public sealed class SpaceTests
 
         place = StatePlace.Memory;
         await nodes[2].DisposeAsync();
-        nodes[2] = await cluster.StartNodeAsync(2, AddKinds);
+        await cluster.StartNodeAsync(2);
         var error = await Assert.ThrowsAnyAsync<Exception>(() => nodes[2].Failed.WaitAsync(WaitTimeout));
         Assert.Contains("does not fit in its 40 MiB of memory", error.Message, StringComparison.Ordinal);
         Assert.Contains("Set GrainsOn", error.Message, StringComparison.Ordinal);
@@ -122,9 +118,7 @@ public sealed class SpaceTests
 
         async Task RestartAsync(int number)
         {
-            await nodes[number].DisposeAsync();
-            var node = nodes[number] = await cluster.StartNodeAsync(number, AddKinds);
-            await node.Joined.WaitAsync(WaitTimeout);
+            var node = await cluster.RestartAsync(number);
             await UntilAsync(() => node.Groups.Count == 2 && node.Groups.All(group => group.Status is { Leader.IsNone: false, Behind: 0 }));
         }
 
@@ -135,7 +129,7 @@ public sealed class SpaceTests
 
         async Task<SpaceUse[]> StatesAsync()
         {
-            await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+            await using var client = await cluster.ConnectAsync();
             var reports = await Task.WhenAll(cluster.Addresses.Select(address =>
                 UntilAsync(() => client.Admin.SpaceAsync(address), report => report.Uses.Any(use => use.Purpose == "state"))));
             return [.. reports.Select(report => report.Uses.Single(use => use is { Purpose: "state", Kind: "hoard" }))];
@@ -148,10 +142,11 @@ public sealed class SpaceTests
     public async Task The_space_is_shown_by_purpose_and_kind(StatePlace place)
     {
         var isDiskShort = false;
-        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, options => Configure(options, 1, place), setup: (_, setup) =>
-            setup with { Memory = new(Small), FreeDiskBytes = directory => isDiskShort ? 128 * MiB : setup.FreeDiskBytes(directory) });
+        await using var cluster = await new ClusterBuilder().Kinds(AddKinds)
+            .Setup(setup => setup with { Memory = new(Small), FreeDiskBytes = directory => isDiskShort ? 128 * MiB : setup.FreeDiskBytes(directory) })
+            .Options(options => Configure(options, 1, place)).StartAsync();
         var (node, actorctl) = (cluster.Nodes[0], new CommandLine(cluster.Addresses[0]));
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var client = await cluster.ConnectAsync();
         await client.Invoice("first").Put(Invoice.Of(1));
         await client.Workflow<ShipmentWorkflow>("one").StartAsync(new Shipment("tea"));
         await ShipmentWorkflow.UntilWaitingAsync(client.Workflow("shipment", "one"));

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ActorCluster.Client;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Web.Admin;
 using Spectre.Console;
@@ -12,8 +11,8 @@ public sealed class TopicCommandsTests
     public async Task An_operator_sees_a_parked_key_and_retries_skips_and_rewinds()
     {
         using var metrics = new PrometheusMetrics();
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, kinds => kinds.Add<PickyGrain>(PickyGrain.KindName), options => options.DeadLetterAfter = TimeSpan.FromMilliseconds(50));
+        await using var cluster = await new ClusterBuilder().Kinds(kinds => kinds.Add<PickyGrain>(PickyGrain.KindName))
+            .Options(options => options.DeadLetterAfter = TimeSpan.FromMilliseconds(50)).StartAsync();
         var grains = cluster.Nodes[0].Grains;
         await PickyGrain.ParkAsync(grains);
 
@@ -43,7 +42,7 @@ public sealed class TopicCommandsTests
         Assert.Contains("still handles", await RunAsync(ActorCtl.Failed, "remove", "amounts", "picky"));
 
         await RunAsync(ActorCtl.Done, "rewind", "amounts", "picky", "--from", "2020-01-01 00:00 UTC");
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var client = await cluster.ConnectAsync();
         var log = await UntilAsync(() => client.Access.AuditAsync(), entries => entries.Count >= 7);
         Assert.Equal(
             [

@@ -15,29 +15,23 @@ public sealed class UpgradeGateTests : IAsyncLifetime
     const string Problem = "these members are too old: n3";
     const string Remedy = "actorctl remove n3 --reason TEXT";
 
-    readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-gate-").FullName;
-    readonly string[] _addresses = Ports.TakeAddresses(3);
-    ClusterNode[] _nodes = [];
+    readonly InProcessCluster _cluster = new(new ClusterBuilder(3).Partitions(2).DefaultTimeouts().Options(options => options.Removal = "manual")
+        .Node(2, node => node.Options(options => options.Membership = options.Membership with { Capability = Capabilities.Oldest - 1 })));
 
-    CommandLine Ctl => new(_addresses[0]);
+    CommandLine Ctl => new(_cluster.Address);
 
     public async Task InitializeAsync()
     {
-        _nodes = [Create(0, Capabilities.Current), Create(1, Capabilities.Current), Create(2, Capabilities.Oldest - 1)];
-        await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
-        await Task.WhenAll(_nodes.Select(node => node.Membership.Joined)).WaitAsync(WaitTimeout);
+        for (var number = 0; number < 3; number++) await _cluster.StartNodeAsync(number);
+        await Task.WhenAll(_cluster.Nodes.Select(node => node.Membership.Joined)).WaitAsync(WaitTimeout);
     }
 
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
-        Directory.Delete(_directory, recursive: true);
-    }
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Every_report_names_the_old_member_and_its_removal_opens_the_gate()
     {
-        var node = _nodes[0];
+        var node = _cluster.Nodes[0];
         AssertNamesRemedyOnce(string.Join('\n', await UntilAsync(() => Task.FromResult(node.Warnings), warnings => warnings.Any(IsOfGate))));
         var health = new NodeHealth(node.Name, new NodeOperations(node)).Report();
         Assert.Contains(health.Reasons, IsOfGate);
@@ -47,10 +41,10 @@ public sealed class UpgradeGateTests : IAsyncLifetime
 
         await AssertServesNoDataAsync(node);
 
-        await _nodes[2].StopAsync();
+        await _cluster.Nodes[2].StopAsync();
         await UntilAsync(() => Ctl.RunAsync("remove", "n3", "--reason", "lost"), result => result.Code == ActorCtl.Done);
 
-        await Task.WhenAll(_nodes[..2].Select(survivor => survivor.Joined)).WaitAsync(WaitTimeout);
+        await Task.WhenAll(_cluster.Nodes[..2].Select(survivor => survivor.Joined)).WaitAsync(WaitTimeout);
         await UntilAsync(() => Ctl.RunAsync("kv", "put", "key", "value"), result => result.Code == ActorCtl.Done);
         await UntilAsync(() => node.Partitions().Partitions_.All(partition => partition.ReplicaNames.Order().SequenceEqual(["n1", "n2"])));
         await UntilAsync(() => !node.Warnings.Any(IsOfGate));
@@ -72,26 +66,10 @@ public sealed class UpgradeGateTests : IAsyncLifetime
             await UntilAsync(() => Ctl.RunAsync(command.Split(' ')), result => result.Code == ActorCtl.Failed && IsOfGate(result.Errors));
         await UntilAsync(
             () => Assert.ThrowsAsync<NotExecutedException>(
-                () => ActorClusterClient.ConnectAsync([_addresses[0]], new() { RequestTimeout = TimeSpan.FromSeconds(2) })),
+                () => ActorClusterClient.ConnectAsync([_cluster.Address], new() { RequestTimeout = TimeSpan.FromSeconds(2) })),
             rejection => IsOfGate(rejection.Message));
 
-        Assert.DoesNotContain(_nodes, each => each.Joined.IsCompleted);
-        Assert.All(_nodes, each => Assert.Equal(GroupId.Coordinator, Assert.Single(each.Groups).Id));
-    }
-
-    ClusterNode Create(int number, uint level)
-    {
-        var options = new ActorClusterOptions
-        {
-            Name = $"n{number + 1}",
-            Listen = _addresses[number],
-            Seeds = [.. _addresses],
-            Expect = _addresses.Length,
-            DataDirectory = Path.Combine(_directory, $"n{number + 1}"),
-            Partitions = 2,
-            Removal = "manual",
-        };
-        options.Membership = options.Membership with { Capability = level };
-        return new ClusterNode(options, new());
+        Assert.DoesNotContain(_cluster.Nodes, each => each.Joined.IsCompleted);
+        Assert.All(_cluster.Nodes, each => Assert.Equal(GroupId.Coordinator, Assert.Single(each.Groups).Id));
     }
 }

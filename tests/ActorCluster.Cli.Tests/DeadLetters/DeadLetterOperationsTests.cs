@@ -8,7 +8,7 @@ using Api = ActorCluster.Protocol.V1;
 namespace ActorCluster.Cli.Tests.DeadLetters;
 
 /// <summary>Operators manage real dead letters with actorctl, HTTP and gRPC, and other callers cannot.</summary>
-public sealed class DeadLetterOperationsTests(MailCluster cluster) : IClassFixture<MailCluster>, IDisposable
+public sealed class DeadLetterOperationsTests(Mailroom cluster) : IClassFixture<Mailroom>, IDisposable
 {
     /// <summary>The method that throws, as it appears in a stack trace.</summary>
     const string Frame = "MailGrain.Deliver";
@@ -165,7 +165,7 @@ public sealed class DeadLetterOperationsTests(MailCluster cluster) : IClassFixtu
             foreach (var text in new[] { body, error.Status.Detail + string.Concat(error.Trailers.Select(trailer => trailer.Value)) })
             {
                 Assert.Contains("Cannot send", text);
-                Assert.DoesNotMatch(@"(?i)MailCluster|stack_?trace|\.cs:line|The server is down", text);
+                Assert.DoesNotMatch(@"(?i)Mailroom|stack_?trace|\.cs:line|The server is down", text);
             }
         }
     }

@@ -3,34 +3,30 @@ using System.Net;
 namespace ActorCluster.Cli.Tests.DeadLetters;
 
 /// <summary>Every node reports undelivered messages, although only one of them leads the partition, and its probes still succeed.</summary>
-public sealed class DeliveryWarningTests : IAsyncLifetime
+public sealed class DeliveryWarningTests(DeliveryWarningTests.SmallQueue cluster) : IClassFixture<DeliveryWarningTests.SmallQueue>
 {
     /// <summary>Its dead-letter queue has capacity for one small letter.</summary>
-    readonly MailCluster _cluster = new() { Configure = node => node.Grains = node.Grains with { MaxDeadLetterBytes = 20_000 } };
-
-    public Task InitializeAsync() => _cluster.InitializeAsync();
-
-    public Task DisposeAsync() => _cluster.DisposeAsync();
+    public sealed class SmallQueue() : Mailroom(kinds => kinds, node => node.Grains = node.Grains with { MaxDeadLetterBytes = 20_000 });
 
     [Fact]
     public async Task Health_status_and_doctor_report_dead_letters_full_queues_and_missing_deployments()
     {
-        var id = await _cluster.MakeLetterAsync("ann");
+        var id = await cluster.MakeLetterAsync("ann");
         // Status must not depend on the periodic warnings, which may not have been raised yet.
-        var (code, status) = await _cluster.RunAsync("reader", "status");
+        var (code, status) = await cluster.RunAsync("reader", "status");
         Assert.Equal((ActorCtl.NotWell, true, false), (code, status.Contains("dead letters"), status.Contains("No problems found")));
         await WarnsAsync("dead letters");
 
-        await _cluster.Node.DeadLetters.DiscardAsync(id);
+        await cluster.Node.DeadLetters.DiscardAsync(id);
         await HealthHasAsync("\"Healthy\"");
-        await UntilAsync(async () => (await _cluster.RunAsync("reader", "status")).Output.Contains("No problems found"));
+        await UntilAsync(async () => (await cluster.RunAsync("reader", "status")).Output.Contains("No problems found"));
 
-        await _cluster.MakeLetterAsync("bob");
-        await _cluster.SendAsync("mail", "cat", new string('x', 30_000));
-        await _cluster.SendAsync("future", "dan", "hello");
+        await cluster.MakeLetterAsync("bob");
+        await cluster.SendAsync("mail", "cat", new string('x', 30_000));
+        await cluster.SendAsync("future", "dan", "hello");
         await WarnsAsync("queue is full");
         await WarnsAsync("wait for a deployment");
-        Assert.Contains("AwaitsDeployment: future", (await _cluster.RunAsync("reader", "dead-letters", "summary")).Output);
+        Assert.Contains("AwaitsDeployment: future", (await cluster.RunAsync("reader", "dead-letters", "summary")).Output);
     }
 
     async Task WarnsAsync(string text)
@@ -39,7 +35,7 @@ public sealed class DeliveryWarningTests : IAsyncLifetime
         await HealthHasAsync("\"Degraded\"");
         foreach (var command in new[] { "status", "doctor" })
         {
-            var (code, output) = await _cluster.RunAsync("reader", command);
+            var (code, output) = await cluster.RunAsync("reader", command);
             Assert.Equal(ActorCtl.NotWell, code);
             Assert.Contains(text, output);
         }
@@ -48,12 +44,12 @@ public sealed class DeliveryWarningTests : IAsyncLifetime
         {
             // An election on a busy machine also fails a probe, but unlike the warning it ends.
             foreach (var probe in new[] { "/health", "/health/ready", "/health/live" })
-                await UntilAsync(() => _cluster.HttpAsync("GET", probe, token: null, node), response => response.Status == HttpStatusCode.OK);
+                await UntilAsync(() => cluster.HttpAsync("GET", probe, token: null, node), response => response.Status == HttpStatusCode.OK);
         }
 
         await HealthHasAsync(text);
     }
 
     Task HealthHasAsync(string text) => Task.WhenAll(Enumerable.Range(0, 2).Select(node =>
-        UntilAsync(async () => (await _cluster.HttpAsync("GET", "/health", "reader", node)).Body.Contains(text))));
+        UntilAsync(async () => (await cluster.HttpAsync("GET", "/health", "reader", node)).Body.Contains(text))));
 }

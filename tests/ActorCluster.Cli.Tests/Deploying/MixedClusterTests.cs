@@ -12,7 +12,7 @@ using GrainsClient = ActorCluster.Protocol.V1.Grains.GrainsClient;
 namespace ActorCluster.Cli.Tests.Deploying;
 
 /// <summary>Two applications, one of them with a canary, share a cluster.</summary>
-public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<MixedCluster>
+public sealed class MixedClusterTests(ShopAndDepot cluster) : IClassFixture<ShopAndDepot>
 {
     IEnumerable<IGrainCaller> Callers => [cluster.Client, .. cluster.Nodes.Select(node => node.Grains)];
 
@@ -72,7 +72,7 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
 
             using var channel = GrpcChannel.ForAddress($"http://{cluster.Addresses[node]}");
             var call = new CallGrainRequest { Kind = "shelf", Identity = $"g{node}", Method = "Fill", Json = "5", IdempotencyKey = "fill" };
-            var reply = await new GrainsClient(channel).CallAsync(call, [new("authorization", $"Bearer {cluster.Tokens["operator"]}")]);
+            var reply = await new GrainsClient(channel).CallAsync(call, [new("authorization", $"Bearer {cluster.TokenOf("operator")}")]);
             Assert.Equal("5", reply.Json);
 
             Task<(HttpStatusCode Status, string Body)> PostAsync(string path, string body, string? key = null) =>
@@ -88,7 +88,7 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.HttpAsync(0, "/v1/grains/shelfaudit/t/Fill", "1", "limited")).Status);
         Assert.Equal("0", (await cluster.HttpAsync(0, "/v1/grains/shelfaudit/t/Count", "", "limited")).Body);
         Assert.Equal(["trolley"], (await ReportAsync("limited")).Kinds.Select(kind => kind.Kind));
-        Assert.DoesNotContain("only on", (await cluster.ActorCtlAsync("doctor", "limited")).Output);
+        Assert.DoesNotContain("only on", (await cluster.RunAsync("limited", "doctor")).Output);
     }
 
     [Theory]
@@ -98,7 +98,7 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
     {
         await Task.WhenAll(cluster.Client.Trolley("listed").Add(1), cluster.Client.Pricer("listed").Net(1));
         using var channel = GrpcChannel.ForAddress($"http://{cluster.Addresses[0]}");
-        var kinds = await new GrainsClient(channel).ListKindsAsync(new(), [new("authorization", $"Bearer {cluster.Tokens[token]}")]);
+        var kinds = await new GrainsClient(channel).ListKindsAsync(new(), [new("authorization", $"Bearer {cluster.TokenOf(token)}")]);
         var caller = new Caller(token, AccessRole.Reader, seesAll ? null : new AccessLimits { Kinds = { "trolley" } });
         var summary = caller.Filter(new Protocol.Grains.DeliverySummary
         {
@@ -133,7 +133,7 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
     }
 
     async Task<int> ShowsAsync(string command, params string[] texts) =>
-        (await UntilAsync(() => cluster.ActorCtlAsync(command), result => texts.All(result.Output.Contains))).Code;
+        (await UntilAsync(() => cluster.RunAsync("reader", command), result => texts.All(result.Output.Contains))).Code;
 
     async Task<DeploymentReport> ReportAsync(string token) =>
         DeploymentReport.Parser.ParseJson((await cluster.HttpAsync(0, "/v1/deployment", token: token)).Body);

@@ -39,7 +39,7 @@ public sealed class GrainJsonTests(HostedNode node) : IClassFixture<HostedNode>
     [Fact]
     public async Task A_JSON_body_may_begin_with_a_byte_order_mark_and_the_value_of_a_key_keeps_it()
     {
-        using var http = new HttpClient { BaseAddress = new Uri($"http://{node.Http}/v1/") };
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{node.HttpAddress()}/v1/") };
         var file = "\ufeff{\"amount\": 2}"u8.ToArray();
         using var json = new ByteArrayContent(file) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         using var called = await http.PostAsync($"grains/counter/{_identity}/CounterAdd", json);

@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
@@ -18,7 +17,7 @@ public sealed class QueryClusterTests
     {
         const int Count = 150;
         await using var cluster = await StartAsync(1, options => options.GrainsOn = StatePlace.Disk);
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         for (var i = 0; i < Count; i++) await client.Invoice(Invoice.IdOf(i)).Put(new() { Number = i, Labels = { ["text"] = new('x', 80_000) } });
         var scan = client.ListGrains("invoice").Where("number >= 135").AllowScan();
         var most = client.ListGrains("invoice").Where("number >= 10").AllowScan();
@@ -109,7 +108,7 @@ public sealed class QueryClusterTests
         var query = grains.Query<Invoice>("invoice").Where(invoice => invoice.Number == 2).AllowScan();
         Assert.Equal(ErrorCode.UnknownKind, (await Assert.ThrowsAnyAsync<RequestFailedException>(() => query.CountAsync())).Error);
 
-        cluster.Nodes.Add(await cluster.StartNodeAsync(1, kinds => kinds.Add<InvoiceGrain>("invoice")));
+        await cluster.StartNodeAsync(1, node => node.Kinds(kinds => kinds.Add<InvoiceGrain>("invoice")));
         await UntilAsync(async () => await Record.ExceptionAsync(() => query.CountAsync()) is null);
         Assert.Equal("i00002", (await query.SingleAsync()).Identity);
     }
@@ -121,7 +120,7 @@ public sealed class QueryClusterTests
     public async Task An_inspection_sees_the_transaction_that_was_acknowledged_before_it()
     {
         await using var cluster = await StartAsync(partitions: 4);
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         for (var i = 0; i < 30; i++)
         {
             var (identity, invoice) = (Invoice.IdOf(i), Invoice.Of(i));
@@ -131,21 +130,14 @@ public sealed class QueryClusterTests
     }
 
     static Task<InProcessCluster> StartAsync(int partitions, Action<ActorClusterOptions>? configure = null) =>
-        InProcessCluster.StartWithDefaultsAsync(1, partitions, kinds => kinds.Add<InvoiceGrain>("invoice"), configure);
-
-    static Task<ActorClusterClient> ConnectAsync(InProcessCluster cluster) =>
-        ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        new ClusterBuilder().Partitions(partitions).DefaultShutdown().Kinds(kinds => kinds.Add<InvoiceGrain>("invoice")).Options(configure)
+            .StartAsync();
 
     static Task PutAsync(ClusterNode node, int[] numbers) =>
         Task.WhenAll(numbers.Select(number => node.Grains.Invoice(Invoice.IdOf(number)).Put(Invoice.Of(number))));
 
-    static async Task<IGrainCaller> RestartAsync(InProcessCluster cluster, Action<GrainKinds> kinds)
-    {
-        await cluster.Nodes[0].DisposeAsync();
-        var node = cluster.Nodes[0] = await cluster.StartNodeAsync(0, kinds);
-        await node.Joined.WaitAsync(WaitTimeout);
-        return node.Grains;
-    }
+    static async Task<IGrainCaller> RestartAsync(InProcessCluster cluster, Action<GrainKinds> kinds) =>
+        (await cluster.RestartAsync(0, node => node.Kinds(kinds))).Grains;
 
     [GrainIndex(nameof(Rank)), GrainIndex(nameof(Number), nameof(Rank))]
     sealed class Ranked

@@ -18,8 +18,8 @@ public sealed class QueryEndpointTests(QueryEndpointTests.Fixture fixture) : ICl
     static readonly string[] Latest =
         [.. All.Where(i => i is { Status: InvoiceStatus.Paid, Due: not null }).OrderByDescending(i => i.Due).Select(i => Invoice.IdOf(i.Number))];
 
-    readonly MailCluster _cluster = fixture.Cluster;
-    readonly GrpcChannel _channel = GrpcChannel.ForAddress("http://" + fixture.Cluster.Addresses[1]);
+    readonly Mailroom _cluster = fixture;
+    readonly GrpcChannel _channel = GrpcChannel.ForAddress("http://" + fixture.Addresses[1]);
 
     GrainQueries.GrainQueriesClient Grpc => new(_channel);
 
@@ -105,17 +105,13 @@ public sealed class QueryEndpointTests(QueryEndpointTests.Fixture fixture) : ICl
         return JsonElement.Parse(body);
     }
 
-    public sealed class Fixture : IAsyncLifetime
+    public sealed class Fixture() : Mailroom(kinds => kinds.Add<InvoiceGrain>("invoice"), node => node.Partitions = 3)
     {
-        public MailCluster Cluster { get; } = new() { Configure = node => node.Partitions = 3, MoreKinds = all => all.Add<InvoiceGrain>("invoice") };
-
-        public async Task InitializeAsync()
+        protected override async Task PrepareAsync()
         {
-            await Cluster.InitializeAsync();
-            await Task.WhenAll(All.Select(invoice => Cluster.Node.Grains.Invoice(Invoice.IdOf(invoice.Number)).Put(invoice)));
-            await Cluster.Node.Grains.Invoice(Escapes).Put(new Invoice { Customer = Escapes });
+            await base.PrepareAsync();
+            await Task.WhenAll(All.Select(invoice => Node.Grains.Invoice(Invoice.IdOf(invoice.Number)).Put(invoice)));
+            await Node.Grains.Invoice(Escapes).Put(new Invoice { Customer = Escapes });
         }
-
-        public Task DisposeAsync() => Cluster.DisposeAsync();
     }
 }

@@ -63,7 +63,7 @@ public sealed class GrainLifetimeTests : IAsyncLifetime
         foreach (var partitions in new[] { 2, 1 })
         {
             await _client.Admin.ChangePartitionAsync(partitions == 1 ? new ChangePartition { MergeNext = true } : new ChangePartition());
-            await InProcessCluster.KnowsAsync(_cluster.Nodes[0], members =>
+            await _cluster.Nodes[0].KnowsAsync(members =>
                 members.Partitions!.Partitions is var all && all.Count == partitions && all.All(p => p.CarriedBy == 0 && p.Holders.Count == 0));
         }
 
@@ -101,8 +101,8 @@ public sealed class GrainLifetimeTests : IAsyncLifetime
         }
 
         var longer = OneSecond with { TimeToLive = TimeSpan.FromSeconds(3) };
-        _cluster.Nodes.Add(await _cluster.StartNodeAsync(
-            1, kinds => kinds.Add<CartGrain>("cart").Add<CartGrain>("longer", longer).Add<CartGrain>("new", OneSecond)));
+        await _cluster.StartNodeAsync(
+            1, node => node.Kinds(kinds => kinds.Add<CartGrain>("cart").Add<CartGrain>("longer", longer).Add<CartGrain>("new", OneSecond)));
         await UntilAsync(() => InspectAsync("ann", "longer"), grain => grain.ExpiresMs == grain.IdleSinceMs + 3_000);
         var invalid = await Assert.ThrowsAnyAsync<RequestFailedException>(() => _client.Repair.ReplaceStateAsync("new", "ann", """{"a":1}""", 0));
         Assert.Contains("no property 'a'", invalid.Message);
@@ -161,26 +161,17 @@ public sealed class GrainLifetimeTests : IAsyncLifetime
 
     async Task StartAsync(int nodes, Action<GrainKinds> kinds, Action<ActorClusterOptions>? configure = null)
     {
-        static ClusterNodeSetup Trust(int number, ClusterNodeSetup setup) => setup with { TrustsClock = true };
-        _running.Push(_cluster = await InProcessCluster.StartAsync(nodes, kinds, time: _clock, setup: Trust, configure: options =>
-        {
-            options.Partitions = 1;
-            configure?.Invoke(options);
-        }));
-        await ConnectAsync();
+        _running.Push(_cluster = await new ClusterBuilder(nodes).Partitions(1).Kinds(kinds).Clock(_clock).Options(configure)
+            .Setup(setup => setup with { TrustsClock = true }).StartAsync());
+        _client = await _cluster.ConnectAsync();
     }
-
-    async Task ConnectAsync() =>
-        _running.Push(_client = await ActorClusterClient.ConnectAsync([.. _cluster.Addresses], new() { RequestTimeout = WaitTimeout }));
 
     async Task DeployAsync(Action<GrainKinds> kinds)
     {
-        await _cluster.Nodes[0].StopAsync();
-        _cluster.Nodes[0] = await _cluster.StartNodeAsync(0, kinds);
+        await _cluster.RestartAsync(0, node => node.Kinds(kinds));
 
         // A client that notices the restart only during a split reports its outcome as unknown.
-        await _cluster.Nodes[0].Joined.WaitAsync(WaitTimeout);
-        await ConnectAsync();
+        _client = await _cluster.ConnectAsync();
     }
 
     sealed class WallClock : TimeProvider

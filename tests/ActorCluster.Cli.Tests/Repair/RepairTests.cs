@@ -15,8 +15,8 @@ namespace ActorCluster.Cli.Tests.Repair;
 /// <summary>Operators inspect and repair grains on real nodes with .NET, HTTP, gRPC and actorctl.</summary>
 public sealed class RepairTests(RepairTests.Shop shop) : IClassFixture<RepairTests.Shop>, IDisposable
 {
-    readonly MailCluster _cluster = shop.Cluster;
-    readonly GrpcChannel _channel = GrpcChannel.ForAddress("http://" + shop.Cluster.Addresses[1]);
+    readonly Mailroom _cluster = shop;
+    readonly GrpcChannel _channel = GrpcChannel.ForAddress("http://" + shop.Addresses[1]);
 
     GrainRepairClient Repair => _cluster.Node.Repair;
 
@@ -254,13 +254,5 @@ public sealed class RepairTests(RepairTests.Shop shop) : IClassFixture<RepairTes
         public Membership.Member? Choose(PlacementRequest request) => request.Candidates.FirstOrDefault(node => node.Uid != request.Leader.Uid);
     }
 
-    public sealed class Shop : IAsyncLifetime
-    {
-        public MailCluster Cluster { get; } =
-            new() { MoreKinds = kinds => kinds.Add<CartGrain>("cart").Add<CartGrain>("remote", new() { Placement = new OffLeader() }) };
-
-        public Task InitializeAsync() => Cluster.InitializeAsync();
-
-        public Task DisposeAsync() => Cluster.DisposeAsync();
-    }
+    public sealed class Shop() : Mailroom(kinds => kinds.Add<CartGrain>("cart").Add<CartGrain>("remote", new() { Placement = new OffLeader() }));
 }

@@ -3,7 +3,7 @@ using ActorCluster.Workflows;
 
 namespace ActorCluster.Cli.Tests.Workflows;
 
-public sealed class PurgeCommandTests(WorkflowCluster cluster) : IClassFixture<WorkflowCluster>
+public sealed class PurgeCommandTests(Shipments cluster) : IClassFixture<Shipments>
 {
     const string Warning = "A purged ID can start again";
 
@@ -48,7 +48,7 @@ public sealed class PurgeCommandTests(WorkflowCluster cluster) : IClassFixture<W
         (await RunAsync("writer", command.Split(' '))).FailedWith(code, text);
 
     Task<CommandResult> RunAsync(string token, params string[] args) =>
-        new CommandLine(cluster.Address) { Variables = { ["ACTORCLUSTER_TOKEN"] = cluster.Tokens[token] } }
+        new CommandLine(cluster.Address) { Variables = { ["ACTORCLUSTER_TOKEN"] = cluster.TokenOf(token) } }
             .RunAsync(["--timeout", "120", "workflow", .. args]);
 
     async Task<string> DoneAsync(params string[] args) => (await RunAsync("writer", args)).Succeeded();

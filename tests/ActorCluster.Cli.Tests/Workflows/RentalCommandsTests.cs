@@ -6,9 +6,9 @@ using ActorCluster.Workflows;
 namespace ActorCluster.Cli.Tests.Workflows;
 
 /// <summary>Tests the commands that query, update, find and repair instances.</summary>
-public sealed class RentalCommandsTests(RentalCluster cluster) : IClassFixture<RentalCluster>
+public sealed class RentalCommandsTests(Rentals cluster) : IClassFixture<Rentals>
 {
-    CommandLine _line = new(cluster.Address) { Variables = { ["ACTORCLUSTER_TOKEN"] = cluster.Tokens["writer"] } };
+    CommandLine _line = new(cluster.Address) { Variables = { ["ACTORCLUSTER_TOKEN"] = cluster.TokenOf("writer") } };
 
     [Fact]
     public async Task Only_a_completed_update_succeeds_and_a_reader_changes_nothing()
@@ -20,7 +20,7 @@ public sealed class RentalCommandsTests(RentalCluster cluster) : IClassFixture<R
         (await RunAsync("update", "rental", "updated", "Extend", """{"Days":13}""", "--update-id", "13")).FailedWith(ActorCtl.Failed, "has failed");
         (await RunAsync("update-result", "rental", "updated", "13")).FailedWith(ActorCtl.Failed, "No car is free");
 
-        _line.Variables["ACTORCLUSTER_TOKEN"] = cluster.Tokens["reader"];
+        _line.Variables["ACTORCLUSTER_TOKEN"] = cluster.TokenOf("reader");
         Assert.Equal("30\n", await DoneAsync("query", "rental", "updated", "GetPrice"));
         Assert.Contains("\"result\":3", await DoneAsync("update-result", "rental", "updated", extended.Errors.Trim().Split(' ')[^1], "--json"));
         (await RunAsync("update-result", "rental", "updated", "13")).FailedWith(ActorCtl.Failed, "has failed: The text is hidden");

@@ -5,7 +5,7 @@ using ActorCluster.Workflows;
 namespace ActorCluster.Cli.Tests.Workflows;
 
 /// <summary>Tests the routes that query, update, find and repair instances, on a node that lacks the code of the workflows.</summary>
-public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<RentalCluster>
+public sealed class RentalEndpointTests(Rentals cluster) : IClassFixture<Rentals>
 {
     [Fact]
     public async Task An_update_runs_once_and_a_reader_sees_its_effect()
@@ -46,9 +46,9 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
         using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/workflows/rental/slow/update/Extend")
         {
             Content = new StringContent($$"""{"Days":{{RentalWorkflow.Long}}}"""),
-            Headers = { { "Authorization", $"Bearer {cluster.Tokens["writer"]}" }, { "X-Deadline-Ms", "1000" } },
+            Headers = { { "Authorization", $"Bearer {cluster.TokenOf("writer")}" }, { "X-Deadline-Ms", "1000" } },
         };
-        using var response = await cluster.Http.SendAsync(request);
+        using var response = await cluster.Http().SendAsync(request);
 
         // On a busy machine, the deadline can pass before the submission is acknowledged.
         Assert.Contains((int)response.StatusCode, new[] { 202, 504 });
@@ -224,5 +224,5 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
         SendAsync($"POST /v1/workflows{path}", body, token, headers);
 
     Task<(int Status, string Body)> SendAsync(string line, string? body, string token, params string[] headers) =>
-        cluster.Http.CallAsync(line, body, [$"Authorization: Bearer {cluster.Tokens[token]}", .. headers]);
+        cluster.Http().CallAsync(line, body, [$"Authorization: Bearer {cluster.TokenOf(token)}", .. headers]);
 }

@@ -5,9 +5,9 @@ using ActorCluster.Workflows;
 
 namespace ActorCluster.Cli.Tests.Workflows;
 
-public sealed class WorkflowCommandsTests(WorkflowCluster cluster) : IClassFixture<WorkflowCluster>
+public sealed class WorkflowCommandsTests(Shipments cluster) : IClassFixture<Shipments>
 {
-    CommandLine _line = new(cluster.Address) { Variables = { ["ACTORCLUSTER_TOKEN"] = cluster.Tokens["writer"] } };
+    CommandLine _line = new(cluster.Address) { Variables = { ["ACTORCLUSTER_TOKEN"] = cluster.TokenOf("writer") } };
 
     [Fact]
     public async Task An_exported_history_of_several_pages_replays()
@@ -16,7 +16,7 @@ public sealed class WorkflowCommandsTests(WorkflowCluster cluster) : IClassFixtu
         await DoneAsync("signal", "shipment", "long", "Delivered", """{"By":"ann"}""");
         await cluster.UntilStatusAsync("long", WorkflowStatus.Completed);
 
-        _line.Variables["ACTORCLUSTER_TOKEN"] = cluster.Tokens["reader"];
+        _line.Variables["ACTORCLUSTER_TOKEN"] = cluster.TokenOf("reader");
         var history = WorkflowHistory.Parse(await DoneAsync("history", "shipment", "long", "--json"));
         Assert.True(history.Entries.Count > 2 * 256);
         WorkflowReplay.Verify(history, new ShipmentWorkflow());

@@ -5,7 +5,7 @@ using ActorCluster.Workflows;
 namespace ActorCluster.Cli.Tests.Workflows;
 
 /// <summary>Tests /v1/workflows on a node that lacks the code of the workflows.</summary>
-public sealed class WorkflowEndpointTests(WorkflowCluster cluster) : IClassFixture<WorkflowCluster>
+public sealed class WorkflowEndpointTests(Shipments cluster) : IClassFixture<Shipments>
 {
     const string Book = """{"Item":"book"}""";
 
@@ -109,8 +109,8 @@ public sealed class WorkflowEndpointTests(WorkflowCluster cluster) : IClassFixtu
     async Task<JsonElement> ReadAsync(string path) => JsonElement.Parse((await GetAsync(path)).Body);
 
     Task<(int Status, string Body)> GetAsync(string path, string token = "reader") =>
-        cluster.Http.CallAsync($"GET /v1/workflows{path}", null, $"Authorization: Bearer {cluster.Tokens[token]}");
+        cluster.Http().CallAsync($"GET /v1/workflows{path}", null, $"Authorization: Bearer {cluster.TokenOf(token)}");
 
     Task<(int Status, string Body)> PostAsync(string path, string body = "", string token = "writer", params string[] headers) =>
-        cluster.Http.CallAsync($"POST /v1/workflows{path}", body, [$"Authorization: Bearer {cluster.Tokens[token]}", .. headers]);
+        cluster.Http().CallAsync($"POST /v1/workflows{path}", body, [$"Authorization: Bearer {cluster.TokenOf(token)}", .. headers]);
 }

@@ -1,6 +1,6 @@
 namespace ActorCluster.Testing;
 
-sealed partial class InProcessCluster
+partial class InProcessCluster
 {
     static partial void ChooseStorage(ActorClusterOptions options, ref ClusterNodeSetup setup)
     {
