@@ -61,7 +61,7 @@ public class AccountOperationsTests
     {
         var table = await ShopTable.GetAsync();
         var named = body.Replace("\"T\"", $"\"{table}\"", StringComparison.Ordinal).Replace("/T", "/" + table, StringComparison.Ordinal);
-        var (status, answer) = await (await SharedNode.GetAsync()).SendAsync(operation, named);
+        var (status, answer) = await (await SharedApi.GetAsync()).SendAsync(operation, named);
         var type = answer.GetProperty("__type").GetString()!;
         Assert.Equal(
             (400, expected),
@@ -72,7 +72,7 @@ public class AccountOperationsTests
     [Fact]
     public async Task A_policy_has_revisions()
     {
-        var (client, arn) = ((await SharedNode.GetAsync()).Client, Arn + await ShopTable.CreateAsync());
+        var (client, arn) = ((await SharedApi.GetAsync()).Client, Arn + await ShopTable.CreateAsync());
         var first = (await client.PutResourcePolicyAsync(new PutResourcePolicyRequest
         {
             ResourceArn = arn,
@@ -92,7 +92,7 @@ public class AccountOperationsTests
     [Fact]
     public async Task A_table_description_reports_the_requested_settings()
     {
-        var (client, name) = ((await SharedNode.GetAsync()).Client, SharedNode.NewName());
+        var (client, name) = ((await SharedApi.GetAsync()).Client, SharedApi.NewName());
         await client.CreateTableAsync(new CreateTableRequest
         {
             TableName = Arn + name,
@@ -117,7 +117,7 @@ public class AccountOperationsTests
     [Fact]
     public async Task A_compressed_request_is_read()
     {
-        var (node, table) = (await SharedNode.GetAsync(), await ShopTable.GetAsync());
+        var (node, table) = (await SharedApi.GetAsync(), await ShopTable.GetAsync());
         var body = Encoding.UTF8.GetBytes($$"""{"TableName":"{{table}}"}""");
         using var packed = new MemoryStream();
         await using (var gzip = new GZipStream(packed, CompressionLevel.Fastest, leaveOpen: true)) await gzip.WriteAsync(body);

@@ -17,7 +17,7 @@ public class BackupTests
     [Fact]
     public async Task A_deleted_table_is_restored_from_its_backup()
     {
-        var (client, table, restored) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync(), SharedNode.NewName());
+        var (client, table, restored) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync(), SharedApi.NewName());
         for (var i = 0; i < 150; i++) await client.PutItemAsync(table, ShopTable.Item($"c{i % 7}", $"{i:000}", i, i % 3 == 0 ? "open" : null));
         var backup = (await client.CreateBackupAsync(new CreateBackupRequest { TableName = table, BackupName = "before" })).BackupDetails;
         await UntilAsync(async () => (await DescribeAsync()).BackupDetails.BackupStatus == BackupStatus.AVAILABLE);
@@ -52,7 +52,7 @@ public class BackupTests
     [Fact]
     public async Task A_table_is_restored_to_a_point_in_time()
     {
-        var (node, table, restored) = (await SharedNode.GetAsync(), await ShopTable.CreateAsync(), SharedNode.NewName());
+        var (node, table, restored) = (await SharedApi.GetAsync(), await ShopTable.CreateAsync(), SharedApi.NewName());
         await node.SendAsync(
             "UpdateContinuousBackups",
             $$$"""{"TableName":"{{{table}}}","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}""");
@@ -90,7 +90,7 @@ public class BackupTests
     {
         var table = await ShopTable.GetAsync();
         var (status, answer) = await (
-            await SharedNode.GetAsync()).SendAsync(operation, body.Replace("\"T\"", $"\"{table}\"", StringComparison.Ordinal));
+            await SharedApi.GetAsync()).SendAsync(operation, body.Replace("\"T\"", $"\"{table}\"", StringComparison.Ordinal));
         var type = answer.GetProperty("__type").GetString()!;
         Assert.Equal((400, expected),
             (status, $"{type[(type.IndexOf('#', StringComparison.Ordinal) + 1)..]}: {answer.GetProperty("message")}".Replace(
@@ -100,7 +100,7 @@ public class BackupTests
     [Fact]
     public async Task A_task_whose_worker_died_resumes_on_the_node_that_is_queried()
     {
-        var (node, table) = (await SharedNode.GetAsync(), await ShopTable.CreateAsync());
+        var (node, table) = (await SharedApi.GetAsync(), await ShopTable.CreateAsync());
         await node.Client.PutItemAsync(table, ShopTable.Item("a", "1", 1));
         await using var service = new DynamoDbService(node.Node.Tables, TimeProvider.System, NullLogger.Instance, new NoBuckets());
         var source = (await node.Node.Tables.ReadCatalogAsync(table, default))!.Entry;

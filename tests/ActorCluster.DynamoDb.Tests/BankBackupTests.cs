@@ -25,7 +25,7 @@ public class BankBackupTests
     public async Task No_copy_contains_a_part_of_a_transaction(bool hasRecovery, bool isSkewed)
     {
         var clock = new ShiftedClock();
-        await using var node = await ShardedNode.StartAsync(partitions: 4, clock);
+        await using var node = await ShardedTables.StartAsync(partitions: 4, clock);
         await node.CreateTableAsync(Bank);
         if (hasRecovery) await SetRecoveryAsync(node, true);
         for (var i = 0; i < Accounts; i++) await PutAsync(node, $"{i}");
@@ -63,7 +63,7 @@ public class BankBackupTests
     [Fact]
     public async Task A_temporary_history_is_hidden_and_ends_with_the_last_backup()
     {
-        await using var node = await ShardedNode.StartAsync(partitions: 1);
+        await using var node = await ShardedTables.StartAsync(partitions: 1);
         await using var service = new DynamoDbService(node.Node.Tables, TimeProvider.System, NullLogger.Instance, new NoBuckets());
         await node.CreateTableAsync(Bank);
         var (history, source) = (new TemporaryHistory(service), await TableAsync());
@@ -88,10 +88,10 @@ public class BankBackupTests
         async Task<CatalogEntry> TableAsync() => (await node.Node.Tables.ReadCatalogAsync(Bank, default))!.Entry;
     }
 
-    static Task<JsonElement> SetRecoveryAsync(ShardedNode node, bool enabled) => node.CallAsync(
+    static Task<JsonElement> SetRecoveryAsync(InProcessCluster node, bool enabled) => node.CallAsync(
         "UpdateContinuousBackups", new { TableName = Bank, PointInTimeRecoverySpecification = new { PointInTimeRecoveryEnabled = enabled } });
 
-    static Task<JsonElement> PutAsync(ShardedNode node, string account) =>
+    static Task<JsonElement> PutAsync(InProcessCluster node, string account) =>
         node.CallAsync("PutItem", new { TableName = Bank, Item = new { pk = new { S = account }, cents = new { N = "0" } } });
 
     /// <summary>Returns the number of committed transfers.</summary>
@@ -123,7 +123,7 @@ public class BankBackupTests
         };
     }
 
-    static async Task<string> BackUpAsync(ShardedNode node)
+    static async Task<string> BackUpAsync(InProcessCluster node)
     {
         var created = await node.CallAsync("CreateBackup", new { TableName = Bank, BackupName = "nightly" });
         var arn = created.GetProperty("BackupDetails").GetProperty("BackupArn").GetString()!;
@@ -132,7 +132,7 @@ public class BankBackupTests
         return arn;
     }
 
-    static async Task<(int Accounts, int Total)> RestoreAsync(ShardedNode node, string operation, object request, string target)
+    static async Task<(int Accounts, int Total)> RestoreAsync(InProcessCluster node, string operation, object request, string target)
     {
         await node.CallAsync(operation, request);
         await UntilAsync(async () => (await node.CallAsync("DescribeTable", new { TableName = target }))

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace ActorCluster.DynamoDb.Tests;
 
 /// <summary>A file of requests, each followed by Amazon DynamoDB's response. Conversations/README.md describes the format.</summary>
-sealed partial class Conversation(SharedNode node)
+sealed partial class Conversation(SharedApi node)
 {
     readonly Dictionary<string, string> _words = new(StringComparer.Ordinal);
     readonly List<string> _differences = [];
@@ -38,7 +38,7 @@ sealed partial class Conversation(SharedNode node)
     async Task CreateAsync(string line)
     {
         var (name, shape) = Halves(line, ": ");
-        _words["$" + name] = SharedNode.NewName();
+        _words["$" + name] = SharedApi.NewName();
         _first ??= "$" + name;
         var request = TableLine.Read(_words["$" + name], shape);
         await node.Client.CreateTableAsync(request);

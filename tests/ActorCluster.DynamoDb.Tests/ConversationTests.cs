@@ -12,7 +12,7 @@ public class ConversationTests
     [MemberData(nameof(Files))]
     public async Task A_node_responds_as_DynamoDB_does(string about)
     {
-        var differences = await new Conversation(await SharedNode.GetAsync()).HaveAsync(Path.Combine(Folder, about + ".txt"));
+        var differences = await new Conversation(await SharedApi.GetAsync()).HaveAsync(Path.Combine(Folder, about + ".txt"));
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 }

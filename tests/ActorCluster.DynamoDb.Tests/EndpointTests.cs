@@ -12,7 +12,7 @@ public class EndpointTests
     [Fact]
     public async Task An_unknown_operation_gets_the_response_that_DynamoDB_gives()
     {
-        var node = await SharedNode.GetAsync();
+        var node = await SharedApi.GetAsync();
         var (status, answer) = await node.SendAsync("Nothing", "{}");
 
         Assert.Equal((400, "com.amazon.coral.service#UnknownOperationException"), (status, answer.GetProperty("__type").GetString()));
@@ -21,7 +21,7 @@ public class EndpointTests
     [Fact]
     public async Task A_response_carries_its_checksum_and_the_request_id()
     {
-        var node = await SharedNode.GetAsync();
+        var node = await SharedApi.GetAsync();
         using var http = new HttpClient();
         using var response = await http.PostAsync(node.Node.DynamoDb, new StringContent("{}"));
         var body = await response.Content.ReadAsStringAsync();
@@ -40,7 +40,7 @@ public class EndpointTests
     [InlineData("/index.htm", HttpStatusCode.NotFound)]
     public async Task Only_the_root_path_responds_to_GET(string path, HttpStatusCode status)
     {
-        using var http = new HttpClient { BaseAddress = (await SharedNode.GetAsync()).Node.DynamoDb };
+        using var http = new HttpClient { BaseAddress = (await SharedApi.GetAsync()).Node.DynamoDb };
         using var response = await http.GetAsync(path);
 
         Assert.Equal(status, response.StatusCode);
@@ -59,7 +59,7 @@ public class EndpointTests
     [InlineData("gzip", 3000, null)]
     public async Task A_large_response_is_compressed_on_request_and_its_checksum_covers_the_bytes_sent(string accepted, int length, string? encoding)
     {
-        var (node, table, text) = (await SharedNode.GetAsync(), await ShopTable.CreateAsync(), new string('x', length));
+        var (node, table, text) = (await SharedApi.GetAsync(), await ShopTable.CreateAsync(), new string('x', length));
         await node.Client.PutItemAsync(table, new(ShopTable.Item("a", "1")) { ["text"] = new(text) });
         using var http = new HttpClient { DefaultRequestHeaders = { { "X-Amz-Target", "DynamoDB_20120810.Scan" } } };
         http.DefaultRequestHeaders.TryAddWithoutValidation("Accept-Encoding", accepted);

@@ -16,7 +16,7 @@ public class ItemCostTests
     [InlineData("SET #s = #s", "1: table 1")]
     public async Task Writes_cost_what_they_change_in_indexes(string update, string expected)
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.GetAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.GetAsync());
         var key = ShopTable.Item("cost", update);
         await client.PutItemAsync(table, ShopTable.Item("cost", update, 5, "open"));
         var values = new Dictionary<string, AttributeValue>(StringComparer.Ordinal) { [":v"] = new() { S = "x" }, [":one"] = new() { N = "1" } };
@@ -38,7 +38,7 @@ public class ItemCostTests
     [Fact]
     public async Task An_update_may_not_set_more_than_an_item_holds()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.GetAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.GetAsync());
         var item = ShopTable.Item("large", "update");
         item["c"] = item["d"] = new() { S = "x" };
         await client.PutItemAsync(table, item);
@@ -78,7 +78,7 @@ public class ItemCostTests
     [Fact]
     public async Task A_response_ends_after_one_mebibyte()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.GetAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.GetAsync());
         for (var i = 0; i < 20; i++)
         {
             var item = ShopTable.Item("pages", $"{i:00}");

@@ -9,7 +9,7 @@ public class ItemOperationsTests
     [Fact]
     public async Task An_item_is_put_read_changed_and_deleted()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.GetAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.GetAsync());
         var key = ShopTable.Item("story", "1");
         Assert.Null((await client.GetItemAsync(table, key)).Item);
         Assert.Null((await client.PutItemAsync(new PutItemRequest(table, ShopTable.Item("story", "1", 5), ReturnValue.ALL_OLD))).Attributes);
@@ -59,7 +59,7 @@ public class ItemOperationsTests
     [Fact]
     public async Task Legacy_parameters_behave_like_expressions()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.GetAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.GetAsync());
         var key = ShopTable.Item("legacy", "1");
         var request = new UpdateItemRequest
         {
@@ -88,7 +88,7 @@ public class ItemOperationsTests
     [Fact]
     public async Task Batches_write_and_read_items_of_many_partitions()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync());
         var items = Enumerable.Range(0, 25).Select(i => ShopTable.Item($"batch {i}", "1", i)).ToList();
         var written = await client.BatchWriteItemAsync(new Dictionary<string, List<WriteRequest>>(StringComparer.Ordinal)
         {
@@ -117,7 +117,7 @@ public class ItemOperationsTests
     [Fact]
     public async Task Queries_and_scans_page_through_tables_and_indexes()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync());
         for (var i = 0; i < 12; i++)
             await client.PutItemAsync(table, ShopTable.Item(i < 8 ? "many" : $"one {i}", $"{i:00}", 100 - i, i % 2 == 0 ? "open" : null));
 

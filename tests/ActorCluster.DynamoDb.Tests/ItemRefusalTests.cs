@@ -195,7 +195,7 @@ public class ItemRefusalTests
     public async Task An_invalid_request_gets_the_error_that_DynamoDB_returns(string operation, string body, string expected)
     {
         var table = await ShopTable.GetAsync();
-        var (status, answer) = await (await SharedNode.GetAsync()).SendAsync(
+        var (status, answer) = await (await SharedApi.GetAsync()).SendAsync(
             operation,
             body.Replace("\"T\"", $"\"{table}\"", StringComparison.Ordinal));
 

@@ -26,7 +26,7 @@ public sealed class LimitedTokenTests
         guard.Learn(new AccessList { Tokens = { token } });
         var settings = new DynamoDbSettings(HostPort.Parse("127.0.0.1:0"), Tls: null, MemoryBudget.OfProcess(), () => false, Guard: guard);
         await using var endpoint = new DynamoDbEndpoint(
-            settings, (await SharedNode.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
+            settings, (await SharedApi.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
         await endpoint.StartAsync(default);
         using var http = new HttpClient { BaseAddress = endpoint.Addresses[0], DefaultRequestHeaders = { { "X-Amz-Security-Token", "actk_shop" } } };
 

@@ -125,7 +125,7 @@ public sealed class MemoryLimitTests : IAsyncLifetime
 
     static async Task<string> CreateAsync()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync());
         for (var i = 0; i < Items; i++)
             await client.PutItemAsync(table, new(ShopTable.Item("a", $"{i}")) { ["text"] = new AttributeValue(new string('x', 400_000)) });
         return table;

@@ -18,7 +18,7 @@ public sealed class NestedConditionTests
     [InlineData("AND", "OR")]
     public async Task Conditions_joined_pair_by_pair_work_in_writes_filters_transactions_and_statements(string odd, string even)
     {
-        var (node, table) = (await SharedNode.GetAsync(), await ShopTable.CreateAsync());
+        var (node, table) = (await SharedApi.GetAsync(), await ShopTable.CreateAsync());
         // The deepest value that an item can hold takes most of the 100 levels that a protobuf parser accepts.
         var deep = string.Concat(Enumerable.Repeat("""{"L":[""", 31)) + """{"SS":["x"]}""" + string.Concat(Enumerable.Repeat("]}", 31));
         var item = $$"""{"pk":{"S":"a"},"sk":{"S":"1"},"v":{{deep}}}""";

@@ -12,8 +12,7 @@ public sealed class NodeMemoryTests
     [Fact]
     public async Task Large_replies_and_writes_are_rejected_and_reads_of_several_partitions_wait()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, configure: o => (o.DataDirectory, o.Partitions, o.RequestTimeout) = (ActorClusterOptions.InMemory, 2, TimeSpan.FromSeconds(60)));
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(2).RequestTimeout(TimeSpan.FromSeconds(60)).StartAsync();
         var (memory, notes) = (cluster.Nodes[0].Memory, cluster.Nodes[0].TableClient.Of("notes", new TableShape<Note>(note => note.Id)));
         var large = new Note("large", new string('x', 100_000));
         await notes.PutAllAsync([large, new Note("small", "x")]);

@@ -5,13 +5,13 @@ namespace ActorCluster.DynamoDb.Tests;
 /// <summary>An update that only removes attributes or set members does not create a missing item.</summary>
 public sealed class RemoveOnlyUpdateTests : IAsyncLifetime
 {
-    SharedNode _node = null!;
+    SharedApi _node = null!;
     string _table = null!;
 
     public async Task InitializeAsync()
     {
-        _node = await SharedNode.GetAsync();
-        var request = TableLine.Read(_table = SharedNode.NewName(), "pk S, sk S");
+        _node = await SharedApi.GetAsync();
+        var request = TableLine.Read(_table = SharedApi.NewName(), "pk S, sk S");
         request.StreamSpecification = new() { StreamEnabled = true, StreamViewType = "KEYS_ONLY" };
         await _node.Client.CreateTableAsync(request);
     }

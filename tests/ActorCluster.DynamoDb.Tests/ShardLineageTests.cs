@@ -13,7 +13,7 @@ public class ShardLineageTests
     [Fact]
     public async Task A_reader_that_follows_the_lineage_sees_each_change_once_and_in_order()
     {
-        await using var node = await ShardedNode.StartAsync(partitions: 1);
+        await using var node = await ShardedTables.StartAsync(partitions: 1);
         var arn = (await node.CreateTableAsync(Table, hasStream: true)).GetProperty("LatestStreamArn").GetString()!;
         var table = (await node.Node.Tables.ReadCatalogAsync(Table, default))!.Entry.Definition;
         var versions = new int[16];

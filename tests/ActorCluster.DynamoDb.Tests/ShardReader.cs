@@ -7,7 +7,7 @@ namespace ActorCluster.DynamoDb.Tests;
 /// Reads a stream by Amazon's rules: a shard is read after its parent has ended, and it has ended when there is no next iterator. Within these rules
 /// it takes the least favorable order, the newest shard first.
 /// </summary>
-sealed class ShardReader(ShardedNode node, string arn)
+sealed class ShardReader(InProcessCluster node, string arn)
 {
     /// <summary>The next iterator of each shard that was started, or null if the shard has ended.</summary>
     public Dictionary<string, string?> Iterators { get; } = new(StringComparer.Ordinal);

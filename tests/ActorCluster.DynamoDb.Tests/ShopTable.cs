@@ -13,8 +13,8 @@ static class ShopTable
 
     public static async Task<string> CreateAsync()
     {
-        var node = await SharedNode.GetAsync();
-        var name = SharedNode.NewName();
+        var node = await SharedApi.GetAsync();
+        var name = SharedApi.NewName();
         await node.Client.CreateTableAsync(new CreateTableRequest
         {
             TableName = name,

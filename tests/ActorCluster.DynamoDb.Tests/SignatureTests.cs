@@ -26,7 +26,7 @@ public class SignatureTests
 
         var settings = new DynamoDbSettings(HostPort.Parse("127.0.0.1:0"), Tls: null, MemoryBudget.OfProcess(), () => false, keys);
         await using var endpoint = new DynamoDbEndpoint(
-            settings, (await SharedNode.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
+            settings, (await SharedApi.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
         await endpoint.StartAsync(default);
 
         Assert.NotNull(await Client("AKIDSHOP", "secret/of+shop").ListTablesAsync());
@@ -57,7 +57,7 @@ public class SignatureTests
         });
         var settings = new DynamoDbSettings(HostPort.Parse("127.0.0.1:0"), Tls: null, MemoryBudget.OfProcess(), () => false, Guard: guard);
         await using var endpoint = new DynamoDbEndpoint(
-            settings, (await SharedNode.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
+            settings, (await SharedApi.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
         await endpoint.StartAsync(default);
 
         Assert.NotNull(await Client("actk_shop").ListTablesAsync());

@@ -155,7 +155,7 @@ public class StatementOperationsTests
 
     static async Task<(IAmazonDynamoDB Client, string Table)> TableAsync()
     {
-        var (node, name) = (await SharedNode.GetAsync(), SharedNode.NewName());
+        var (node, name) = (await SharedApi.GetAsync(), SharedApi.NewName());
         await node.Client.CreateTableAsync(new CreateTableRequest
         {
             TableName = name,

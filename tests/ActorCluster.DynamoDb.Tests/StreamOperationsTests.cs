@@ -13,7 +13,7 @@ public class StreamOperationsTests
     [Fact]
     public async Task Changes_are_read_shard_by_shard()
     {
-        var (node, name) = (await SharedNode.GetAsync(), SharedNode.NewName());
+        var (node, name) = (await SharedApi.GetAsync(), SharedApi.NewName());
         var arn = await CreateAsync(node, name);
         Assert.Equal(arn, Assert.Single((await AskAsync(node, "ListStreams", new { TableName = name })).GetProperty("Streams").EnumerateArray())
             .GetProperty("StreamArn").GetString());
@@ -49,7 +49,7 @@ public class StreamOperationsTests
     [Fact]
     public async Task A_shard_that_a_stream_does_not_have_is_not_found()
     {
-        var (node, name) = (await SharedNode.GetAsync(), SharedNode.NewName());
+        var (node, name) = (await SharedApi.GetAsync(), SharedApi.NewName());
         var request =
             new { StreamArn = await CreateAsync(node, name), ShardId = "shardId-00000000000000000000-00000000", ShardIteratorType = "TRIM_HORIZON" };
         var (status, answer) = await node.SendAsync("GetShardIterator", JsonSerializer.Serialize(request), "DynamoDBStreams_20120810");
@@ -57,7 +57,7 @@ public class StreamOperationsTests
         Assert.Equal((400, "Requested resource not found: Shard does not exist"), (status, answer.GetProperty("message").GetString()));
     }
 
-    static async Task<string> CreateAsync(SharedNode node, string name) => (await node.Client.CreateTableAsync(new CreateTableRequest
+    static async Task<string> CreateAsync(SharedApi node, string name) => (await node.Client.CreateTableAsync(new CreateTableRequest
     {
         TableName = name,
         BillingMode = BillingMode.PAY_PER_REQUEST,
@@ -66,14 +66,14 @@ public class StreamOperationsTests
         StreamSpecification = new StreamSpecification { StreamEnabled = true, StreamViewType = StreamViewType.NEW_AND_OLD_IMAGES },
     })).TableDescription.LatestStreamArn;
 
-    static async Task<JsonElement> AskAsync(SharedNode node, string operation, object request)
+    static async Task<JsonElement> AskAsync(SharedApi node, string operation, object request)
     {
         var (status, answer) = await node.SendAsync(operation, JsonSerializer.Serialize(request), "DynamoDBStreams_20120810");
         Assert.True(status == 200, answer.ToString());
         return answer;
     }
 
-    static async Task<IReadOnlyList<string>> IteratorsAsync(SharedNode node, string arn, string type)
+    static async Task<IReadOnlyList<string>> IteratorsAsync(SharedApi node, string arn, string type)
     {
         var iterators = new List<string>();
         foreach (var shard in (await AskAsync(node, "DescribeStream", new { StreamArn = arn })).GetProperty("StreamDescription").GetProperty("Shards")
@@ -89,7 +89,7 @@ public class StreamOperationsTests
     }
 
     /// <summary>Reads each shard until it has no more for now.</summary>
-    static async Task<List<JsonElement>> ReadAsync(SharedNode node, IReadOnlyList<string> iterators)
+    static async Task<List<JsonElement>> ReadAsync(SharedApi node, IReadOnlyList<string> iterators)
     {
         var records = new List<JsonElement>();
         foreach (var first in iterators)
@@ -109,6 +109,6 @@ public class StreamOperationsTests
     static string? Text(JsonElement record, string image, string attribute) =>
         record.GetProperty("dynamodb").GetProperty(image).GetProperty(attribute).GetProperty("S").GetString();
 
-    static Task<ItemsWritten> PutAsync(SharedNode node, TableDefinition table, string key, string value) => node.Node.Tables.WriteAsync(
+    static Task<ItemsWritten> PutAsync(SharedApi node, TableDefinition table, string key, string value) => node.Node.Tables.WriteAsync(
         table, [new ItemWrite { Put = Items.Of([new("pk", AttributeValues.Text(key)), new("v", AttributeValues.Text(value))]) }], default);
 }

@@ -15,7 +15,7 @@ public class TableOperationsTests
     [Fact]
     public async Task A_table_is_created_described_updated_and_deleted()
     {
-        var (node, name) = (await SharedNode.GetAsync(), SharedNode.NewName());
+        var (node, name) = (await SharedApi.GetAsync(), SharedApi.NewName());
         var created = (await node.Client.CreateTableAsync(Request(name))).TableDescription;
         Assert.Equal((TableStatus.CREATING, name), (created.TableStatus, created.TableName));
         await Assert.ThrowsAsync<ResourceInUseException>(() => node.Client.CreateTableAsync(Request(name)));
@@ -47,7 +47,7 @@ public class TableOperationsTests
     [Fact]
     public async Task An_index_is_added_to_a_table_with_items_and_removed()
     {
-        var (node, name) = (await SharedNode.GetAsync(), SharedNode.NewName());
+        var (node, name) = (await SharedApi.GetAsync(), SharedApi.NewName());
         await node.Client.CreateTableAsync(Request(name, hasIndex: false));
         var definition = (await node.Node.Tables.ReadCatalogAsync(name, default))!.Entry.Definition;
         for (var n = 1; n <= 50; n++) await PutAsync(node, definition, $"customer {n}", n, n % 2 == 0 ? "open" : null);
@@ -88,7 +88,7 @@ public class TableOperationsTests
     [Fact]
     public async Task Items_expire_by_the_configured_attribute()
     {
-        var (node, name) = (await SharedNode.GetAsync(), SharedNode.NewName());
+        var (node, name) = (await SharedApi.GetAsync(), SharedApi.NewName());
         await node.Client.CreateTableAsync(Request(name));
         var spec = new TimeToLiveSpecification { AttributeName = "number", Enabled = true };
         await node.Client.UpdateTimeToLiveAsync(new UpdateTimeToLiveRequest { TableName = name, TimeToLiveSpecification = spec });
@@ -108,7 +108,7 @@ public class TableOperationsTests
     [Fact]
     public async Task A_table_has_tags()
     {
-        var (node, name) = (await SharedNode.GetAsync(), SharedNode.NewName());
+        var (node, name) = (await SharedApi.GetAsync(), SharedApi.NewName());
         var arn = (await node.Client.CreateTableAsync(Request(name))).TableDescription.TableArn;
         await node.Client.TagResourceAsync(
             new TagResourceRequest { ResourceArn = arn, Tags = [new Tag { Key = "a", Value = "1" }, new Tag { Key = "b", Value = "2" }] });
@@ -123,7 +123,7 @@ public class TableOperationsTests
     }
 
     /// <summary>Returns the number of open orders, or null if the index reports that it is not ready.</summary>
-    static async Task<int?> CountAsync(SharedNode node, string table)
+    static async Task<int?> CountAsync(SharedApi node, string table)
     {
         try
         {
@@ -161,9 +161,9 @@ public class TableOperationsTests
             : null,
     };
 
-    static async Task<TableDescription> DescribeAsync(SharedNode node, string name) => (await node.Client.DescribeTableAsync(name)).Table;
+    static async Task<TableDescription> DescribeAsync(SharedApi node, string name) => (await node.Client.DescribeTableAsync(name)).Table;
 
-    static Task<ItemsWritten> PutAsync(SharedNode node, TableDefinition table, string customer, int number, string? state)
+    static Task<ItemsWritten> PutAsync(SharedApi node, TableDefinition table, string customer, int number, string? state)
     {
         var item = Items.Of([new("customer", AttributeValues.Text(customer)), new("number", AttributeValues.Number(TableNumber.Parse($"{number}")))]);
         if (state is not null) item.Set("state", AttributeValues.Text(state));

@@ -57,7 +57,7 @@ public sealed class TableTokenOperationsTests : IAsyncLifetime
     ];
 
     readonly AccessGuard _guard = new([], _ => false, TimeProvider.System);
-    readonly (string Own, string Second, string Other) _tables = (SharedNode.NewName(), SharedNode.NewName(), SharedNode.NewName());
+    readonly (string Own, string Second, string Other) _tables = (SharedApi.NewName(), SharedApi.NewName(), SharedApi.NewName());
     TestEndpoint _writer = null!;
     TestEndpoint _reader = null!;
     TestEndpoint _unlimited = null!;
@@ -107,7 +107,7 @@ public sealed class TableTokenOperationsTests : IAsyncLifetime
     public async Task No_operation_is_missing_from_these_tests()
     {
         await using var service = new DynamoDbService(
-            (await SharedNode.GetAsync()).Node.Tables, TimeProvider.System, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance,
+            (await SharedApi.GetAsync()).Node.Tables, TimeProvider.System, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance,
             new Transfers.NoBuckets());
 
         var others = OperationTable.Of(service).Names.Except(Requests.SelectMany(request => request.Operations.Split(' ')));
@@ -150,7 +150,7 @@ public sealed class TableTokenOperationsTests : IAsyncLifetime
 
         foreach (var (bucket, prefix) in new[] { ("shop", other), ("shop", ""), ("shop", "out/"), ("shop", $"{own}../../../{other}"), ("bank", own) })
             Assert.Equal((prefix, Denied), (prefix, await ImportAsync(bucket, prefix, _tables.Second)));
-        Assert.Equal(Denied, await ImportAsync("shop", own, SharedNode.NewName()));
+        Assert.Equal(Denied, await ImportAsync("shop", own, SharedApi.NewName()));
         Assert.Equal("", await ImportAsync("shop", own, _tables.Second));
 
         async Task<string> ExportAsync(string table)

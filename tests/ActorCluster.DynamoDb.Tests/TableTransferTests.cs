@@ -10,7 +10,7 @@ public class TableTransferTests
     [Fact]
     public async Task A_table_is_exported_as_lines_and_imported_into_another()
     {
-        var node = await SharedNode.GetAsync();
+        var node = await SharedApi.GetAsync();
         KeyAttribute[] key = [new() { Name = "id" }, new() { Name = "n", Type = KeyType.Number }];
         var counts = new Counts();
         var (from, to, transfer) =
@@ -38,7 +38,7 @@ public class TableTransferTests
     [InlineData("""{"id":{"S":"x"}}""", "line 2: the member 'Item' is missing")]
     public async Task An_invalid_line_is_named_in_the_error(string line, string message)
     {
-        var node = await SharedNode.GetAsync();
+        var node = await SharedApi.GetAsync();
         var table = await node.TableAsync(new KeyAttribute { Name = "id" });
         var refused = await Assert.ThrowsAsync<FormatException>(
             () => new TableTransfer(node.Node.Tables).ImportAsync(table, Text("{\"Item\":{\"id\":{\"S\":\"a\"}}}\n" + line), default));

@@ -19,7 +19,7 @@ sealed class TestEndpoint : IAsyncDisposable
     {
         var settings = new DynamoDbSettings(
             HostPort.Parse("127.0.0.1:0"), Tls: null, memory ?? MemoryBudget.OfProcess(), () => false, keys, Guard: guard);
-        var endpoint = new DynamoDbEndpoint(settings, (await SharedNode.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
+        var endpoint = new DynamoDbEndpoint(settings, (await SharedApi.GetAsync()).Node.Tables, TimeProvider.System, NullLoggerFactory.Instance);
         await endpoint.StartAsync(default);
         return new TestEndpoint(endpoint);
     }

@@ -11,7 +11,7 @@ public sealed class TimeKeyTests
     [Fact]
     public async Task A_query_pages_through_a_range_of_instants()
     {
-        var (node, name, start) = (await SharedNode.GetAsync(), SharedNode.NewName(), new DateTimeOffset(2026, 3, 4, 10, 0, 0, TimeSpan.Zero));
+        var (node, name, start) = (await SharedApi.GetAsync(), SharedApi.NewName(), new DateTimeOffset(2026, 3, 4, 10, 0, 0, TimeSpan.Zero));
         var readings = node.Node.TableClient.Of(name, new TableShape<Reading>(reading => reading.Sensor, reading => reading.Taken));
         await readings.PutAllAsync([.. Enumerable.Range(0, 4).Select(n => new Reading("a", start.AddSeconds(n / 2.0).ToOffset(new(-n, 0, 0))))]);
 

@@ -9,7 +9,7 @@ public class TransactionTests
     [Fact]
     public async Task A_transaction_is_atomic()
     {
-        var (client, table, other) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync(), await ShopTable.CreateAsync());
+        var (client, table, other) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync(), await ShopTable.CreateAsync());
         await client.PutItemAsync(table, ShopTable.Item("a", "1", 5));
         await client.PutItemAsync(table, ShopTable.Item("a", "2"));
 
@@ -63,7 +63,7 @@ public class TransactionTests
     [Fact]
     public async Task A_transaction_with_a_token_executes_once()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync());
         var request = new TransactWriteItemsRequest
         {
             ClientRequestToken = "once",
@@ -87,7 +87,7 @@ public class TransactionTests
     [Fact]
     public async Task Items_may_be_4_MB_together()
     {
-        var (client, table) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync());
+        var (client, table) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync());
         var items = Enumerable.Range(0, 12)
             .Select(i =>
                 new TransactWriteItem { Put = new Put { TableName = table, Item = ShopTable.Item("a", $"{i}", state: new string('x', 2000)) } })
@@ -162,7 +162,7 @@ public class TransactionTests
 
     static async Task TellsAsync(string operation, string body, string message)
     {
-        var (status, answer) = await (await SharedNode.GetAsync()).SendAsync(
+        var (status, answer) = await (await SharedApi.GetAsync()).SendAsync(
             operation,
             body.Replace("TABLE", await ShopTable.GetAsync(), StringComparison.Ordinal));
         Assert.Equal((400, message), (status, (answer.TryGetProperty("message", out var text) ? text : answer.GetProperty("Message")).GetString()));

@@ -22,7 +22,7 @@ public sealed class TransferTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _service = new DynamoDbService((await SharedNode.GetAsync()).Node.Tables, TimeProvider.System, NullLogger.Instance, _buckets);
+        _service = new DynamoDbService((await SharedApi.GetAsync()).Node.Tables, TimeProvider.System, NullLogger.Instance, _buckets);
         _operations = OperationTable.Of(_service);
     }
 
@@ -31,7 +31,7 @@ public sealed class TransferTests : IAsyncLifetime
     [Fact]
     public async Task A_table_is_exported_to_a_bucket_as_of_a_time_and_imported_as_another()
     {
-        var (client, table, copy) = ((await SharedNode.GetAsync()).Client, await ShopTable.CreateAsync(), SharedNode.NewName());
+        var (client, table, copy) = ((await SharedApi.GetAsync()).Client, await ShopTable.CreateAsync(), SharedApi.NewName());
         await RunAsync(
             "UpdateContinuousBackups",
             $$$"""{"TableName":"{{{table}}}","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}""");
@@ -67,7 +67,7 @@ public sealed class TransferTests : IAsyncLifetime
     [Fact]
     public async Task An_import_keeps_the_valid_items_of_its_files()
     {
-        var table = SharedNode.NewName();
+        var table = SharedApi.NewName();
         _buckets.Put("mixed", "a/1", """{"Item":{"pk":{"S":"a"}}} {"Item":{"pk":{"S":"b"}}}""" + "\n\n" + """{"Item":{"pk":{"N":"1"}}}""");
         _buckets.Put("mixed", "a/2", """{"Item":{"pk":{"S":"c"}}}""" + "\nnonsense\n" + """{"Item":{"pk":{"S":"d"}}}""");
         _buckets.Put("mixed", "b", "of somebody else");
@@ -79,7 +79,7 @@ public sealed class TransferTests : IAsyncLifetime
         Assert.EndsWith(
             "The first one: a/1, line 3: the key attribute 'pk' is missing, empty, or not of type S", import.GetProperty(
                 "FailureMessage").GetString(), StringComparison.Ordinal);
-        Assert.Equal(4, (await (await SharedNode.GetAsync()).Client.ScanAsync(new ScanRequest(table))).Count);
+        Assert.Equal(4, (await (await SharedApi.GetAsync()).Client.ScanAsync(new ScanRequest(table))).Count);
     }
 
     [Theory]
@@ -88,10 +88,10 @@ public sealed class TransferTests : IAsyncLifetime
     [InlineData("\0")]
     public async Task A_malformed_line_costs_no_other_item(string line)
     {
-        var bucket = SharedNode.NewName();
+        var bucket = SharedApi.NewName();
         const string item = """{"Item":{"pk":{"S":"a"}}}""";
         _buckets.Put(bucket, "a", string.Join('\n', item, line + new string(' ', 100_000), item, item));
-        var import = await EndOfAsync("Import", await ImportAsync(SharedNode.NewName(), bucket, "", "NONE", "pk"));
+        var import = await EndOfAsync("Import", await ImportAsync(SharedApi.NewName(), bucket, "", "NONE", "pk"));
         Assert.Equal((3, 1), (import.GetProperty("ImportedItemCount").GetInt32(), import.GetProperty("ErrorCount").GetInt32()));
         Assert.Contains("a, line 2: ", import.GetProperty("FailureMessage").GetString(), StringComparison.Ordinal);
     }
@@ -105,14 +105,14 @@ public sealed class TransferTests : IAsyncLifetime
         using (var writer = new StreamWriter(new GZipStream(file, CompressionLevel.Optimal), Encoding.Unicode))
             await writer.WriteLineAsync("""{"Item":{"pk":{"S":"a"}}}""");
         _buckets.Put("wide", "a.json.gz", file.ToArray()[..^missingBytes]);
-        var import = await EndOfAsync("Import", await ImportAsync(SharedNode.NewName(), "wide", "", "GZIP", "pk"));
+        var import = await EndOfAsync("Import", await ImportAsync(SharedApi.NewName(), "wide", "", "GZIP", "pk"));
         Assert.Equal((status, 1), (import.GetProperty("ImportStatus").GetString(), import.GetProperty("ImportedItemCount").GetInt32()));
     }
 
     [Fact]
     public async Task Without_its_bucket_a_transfer_fails_and_leaves_no_table()
     {
-        var (table, from) = (SharedNode.NewName(), await ShopTable.CreateAsync());
+        var (table, from) = (SharedApi.NewName(), await ShopTable.CreateAsync());
         var import = await EndOfAsync("Import", await ImportAsync(table, "nowhere", "", "NONE", "pk"));
         Assert.Equal(("FAILED", "S3NoSuchBucket"), (import.GetProperty("ImportStatus").GetString(), import.GetProperty("FailureCode").GetString()));
         Assert.Null(await _service.Admin.LookAsync(table, default));

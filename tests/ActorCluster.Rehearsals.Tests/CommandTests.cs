@@ -42,7 +42,7 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
     [Fact]
     public async Task Data_that_cannot_be_checked_has_its_own_exit_code()
     {
-        await using var cluster = new SourceCluster();
+        await using var cluster = new BackupSource();
         await cluster.StartAsync(services => services.AddGrain<ListHolderGrain>("tally"));
         await cluster.Grains.GetGrain<IHolder>("a", "tally").Touch();
         await cluster.TakeManualAsync();
@@ -110,7 +110,7 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
         var count = Sweep.Size("REHEARSED_GRAINS", usual: 5_000, large: 1_000_000);
         var state = $$"""{"Count":12345,"Note":"{{new string('x', 200)}}"}""";
         _backup.Write(Enumerable.Range(0, count).Select(i => Grain("tally", $"customer-{i:D9}", i % 10 == 0 ? state : TallyState)));
-        await using var cluster = new SourceCluster();
+        await using var cluster = new BackupSource();
         await cluster.StartAsync(_ => { });
         await cluster.Client.Backups.RestoreAsync(new BackupFolder(_backup.Folder));
         await cluster.AwaitPointAsync();

@@ -91,7 +91,7 @@ public sealed class ConversionTests : IDisposable
     async Task<RehearsalFinding[]> RehearseAsync<TGrain>(string identity, string value) where TGrain : class
     {
         _backup.Write([WrittenBackup.Grain("holder", identity, $$"""{"Value":{{value}}}""")]);
-        using var host = SourceCluster.Build(_ => { }, services => services.AddGrain<TGrain>("holder"));
+        using var host = BackupSource.Build(_ => { }, services => services.AddGrain<TGrain>("holder"));
         var report = await Rehearsal.RunAsync(host.Services, _backup.Folder);
         Assert.Equal(1, report.Grains);
         return [.. report.Problems, .. report.Unchecked, .. report.Unread];

@@ -1,5 +1,7 @@
 using System.Globalization;
 using ActorCluster.Client.Backups;
+using ActorCluster.Grains;
+using Microsoft.Extensions.DependencyInjection;
 using Shop.Changed;
 using Shop.Deployed;
 using static ActorCluster.RehearsalOutcome;
@@ -175,7 +177,7 @@ public sealed class FindingTests(ShopBackups backups) : IClassFixture<ShopBackup
     [Fact]
     public async Task A_started_test_node_can_be_rehearsed()
     {
-        using var host = SourceCluster.Build(_ => { }, services => Register(services.UseTestNode().AddGrain<Mailer>()));
+        using var host = BackupSource.Build(_ => { }, services => Register(services.UseTestNode().AddGrain<Mailer>()));
         await host.StartAsync();
 
         var report = await Rehearsal.RunAsync(host.Services, backups.Of(isContinuous: false));
@@ -188,7 +190,7 @@ public sealed class FindingTests(ShopBackups backups) : IClassFixture<ShopBackup
     [Fact]
     public async Task No_call_starts_the_node_of_a_rehearsed_host()
     {
-        using var host = SourceCluster.Build(_ => { }, services => Register(services.UseTestNode()));
+        using var host = BackupSource.Build(_ => { }, services => Register(services.UseTestNode()));
         await Rehearsal.RunAsync(host.Services, backups.Of(isContinuous: false));
 
         var ledger = host.Services.GetRequiredService<IGrainCaller>().GetGrain<ILedger>("books");
@@ -225,7 +227,7 @@ public sealed class FindingTests(ShopBackups backups) : IClassFixture<ShopBackup
             var effects = new Effects();
             var backup = backups.Of(isContinuous);
             var files = Directory.GetFiles(backup);
-            using var host = SourceCluster.Build(node => node.Storage = !isContinuous, services =>
+            using var host = BackupSource.Build(node => node.Storage = !isContinuous, services =>
             {
                 register(services);
                 services.AddSingleton(effects);

@@ -1,5 +1,6 @@
 using ActorCluster.Workflows.Wire;
 using Google.Protobuf;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Rehearsals.Tests;
 
@@ -11,7 +12,7 @@ public sealed class RecordedChangeTests
         using var backup = new WrittenBackup();
         var change = new Change { Path = { "rows", "0" }, Value = "17", Before = 1 };
         backup.Write([InstanceOf("plain", new Entry()), InstanceOf("recorded", new Entry { Changed = { "rows" }, Changes = { change } })]);
-        using var host = SourceCluster.Build(_ => { }, services => services.AddWorkflow<Saving>());
+        using var host = BackupSource.Build(_ => { }, services => services.AddWorkflow<Saving>());
 
         var report = await Rehearsal.RunAsync(host.Services, backup.Folder);
 

@@ -1,4 +1,5 @@
 using ActorCluster.Protocol.Grains;
+using Microsoft.Extensions.DependencyInjection;
 using Shop.Deployed;
 
 namespace ActorCluster.Rehearsals.Tests;
@@ -11,8 +12,8 @@ public sealed class ShopBackups : IAsyncLifetime
 
     public const int Carts = 8;
 
-    readonly SourceCluster _embedded = new();
-    readonly SourceCluster _split = new();
+    readonly BackupSource _embedded = new();
+    readonly BackupSource _split = new();
 
     public string Of(bool isContinuous) => isContinuous ? _split.Continuous : _embedded.Manual;
 
@@ -27,7 +28,7 @@ public sealed class ShopBackups : IAsyncLifetime
     public static void Register(IServiceCollection services) => services.AddSingleton<Effects>()
         .AddGrain<CartGrain>().AddGrain<LedgerGrain>().AddGrain<MeterGrain>().AddGrain<GaugeGrain>().AddWorkflow<Checkout>();
 
-    static async Task FillAsync(SourceCluster cluster, bool isContinuous)
+    static async Task FillAsync(BackupSource cluster, bool isContinuous)
     {
         await cluster.StartAsync(Register, hasApplicationNode: isContinuous);
         var grains = cluster.Grains;

@@ -9,7 +9,7 @@ public class FuzzTests(ITestOutputHelper output)
     [Trait("Category", "Fuzz")]
     public async Task Every_malformed_request_gets_a_response()
     {
-        var (node, table) = (await SharedNode.GetAsync(), await ShopTable.CreateAsync());
+        var (node, table) = (await SharedApi.GetAsync(), await ShopTable.CreateAsync());
         var samples = File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Fuzz", "requests.txt"))
             .Where(line => line[0] != '#')
             .Select(line => line.Replace("$t", table).Replace("$key", """ "pk":{"S":"a"},"sk":{"S":"a"}""").Split(' ', 2))
@@ -40,5 +40,5 @@ public class FuzzTests(ITestOutputHelper output)
         Assert.InRange(carriedOut, refused / 20, refused);
     }
 
-    static string Named(string body) => body.Replace("$new", $"zz-{SharedNode.NewName()}");
+    static string Named(string body) => body.Replace("$new", $"zz-{SharedApi.NewName()}");
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
+using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 using Shop.Deployed;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 
 namespace Shop.Deployed;

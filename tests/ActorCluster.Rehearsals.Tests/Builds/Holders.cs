@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorCluster.Grains;
 
 namespace Shop.Holders;
 

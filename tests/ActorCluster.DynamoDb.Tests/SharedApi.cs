@@ -9,14 +9,14 @@ namespace ActorCluster.DynamoDb.Tests;
 /// One in-memory node for all tests of this project, which ends with the process. Tests run concurrently, so each uses its own tables (<see
 /// cref="NewName"/>).
 /// </summary>
-sealed class SharedNode
+sealed class SharedApi
 {
-    static readonly Lazy<Task<SharedNode>> Started = new(StartAsync);
+    static readonly Lazy<Task<SharedApi>> Started = new(StartAsync);
     static int _names;
 
     readonly HttpClient _http = new();
 
-    SharedNode(ClusterNode node)
+    SharedApi(ClusterNode node)
     {
         Node = node;
         Client = new AmazonDynamoDBClient(
@@ -29,7 +29,7 @@ sealed class SharedNode
     /// <summary>The AWS SDK client.</summary>
     public AmazonDynamoDBClient Client { get; }
 
-    public static Task<SharedNode> GetAsync() => Started.Value;
+    public static Task<SharedApi> GetAsync() => Started.Value;
 
     /// <summary>Returns a unique table name.</summary>
     public static string NewName() => $"table-{Interlocked.Increment(ref _names)}";
@@ -69,11 +69,9 @@ sealed class SharedNode
         return name;
     }
 
-    static async Task<SharedNode> StartAsync()
+    static async Task<SharedApi> StartAsync()
     {
-        var cluster = await InProcessCluster.StartAsync(
-            1,
-            configure: o => (o.DataDirectory, o.DynamoDb) = (ActorClusterOptions.InMemory, "127.0.0.1:0"));
-        return new SharedNode(cluster.Nodes[0]);
+        var cluster = await new ClusterBuilder().InMemory().Options(o => o.DynamoDb = "127.0.0.1:0").StartAsync();
+        return new SharedApi(cluster.Nodes[0]);
     }
 }
