@@ -10,22 +10,17 @@ using ActorCluster.Tables.Values;
 namespace ActorCluster.Tables.Tests;
 
 /// <summary>Data that is too large for a log, a link or a snapshot is rejected before it gets there.</summary>
-public sealed class OversizeTests : IAsyncLifetime
+public sealed class OversizeTests(OversizeTests.OneNode cluster) : IClassFixture<OversizeTests.OneNode>
 {
     static readonly string Large = new('x', 390_000);
 
-    InProcessCluster _cluster = null!;
+    public sealed class OneNode() : SharedCluster(new ClusterBuilder().InMemory().Partitions(1));
 
     sealed record Note(string Id, JsonNode? Content = null);
 
-    TableCaller Caller => _cluster.Nodes[0].Tables;
+    TableCaller Caller => cluster.Node.Tables;
 
-    Table<Note> Notes => _cluster.Nodes[0].TableClient.Of("notes", new TableShape<Note>(note => note.Id));
-
-    public async Task InitializeAsync() => _cluster = await new ClusterBuilder().InMemory().Partitions(1).RequestTimeout(TimeSpan.FromSeconds(30))
-        .StartAsync();
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    Table<Note> Notes => cluster.Node.TableClient.Of("notes", new TableShape<Note>(note => note.Id));
 
     [Fact]
     public async Task An_object_nested_too_deeply_is_rejected_with_the_member_name()
