@@ -11,12 +11,15 @@ namespace ActorCluster.Tests.Upgrades;
 /// <param name="kinds">Creates the grain kinds of a node.</param>
 sealed class UpgradedCluster(uint level, Func<GrainKinds> kinds) : IAsyncDisposable
 {
-    TimeProvider _time = TimeProvider.System;
+    InProcessCluster? _running;
 
     /// <summary>Gets the folder that holds the data directory of each node, under the node's name.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("release-data-").FullName;
 
-    public IReadOnlyList<ClusterNode> Nodes { get; private set; } = [];
+    /// <summary>Gets the clock of the nodes and their clients.</summary>
+    public ShiftedClock Clock { get; } = new();
+
+    public IReadOnlyList<ClusterNode> Nodes => _running!.Nodes;
 
     /// <summary>Starts the nodes with clocks that begin at <paramref name="now"/>.</summary>
     /// <param name="now">The time at which the clocks begin.</param>
@@ -25,53 +28,43 @@ sealed class UpgradedCluster(uint level, Func<GrainKinds> kinds) : IAsyncDisposa
     /// <param name="lostUnder">The removal policy under which the first member is permanently lost, or null to start all members.</param>
     public async Task StartAsync(DateTimeOffset now, string[] names, Action<ActorClusterOptions> configure, string? lostUnder = null)
     {
-        _time = new ShiftedTime(now);
-        var addresses = Ports.TakeAddresses(names.Length);
+        Clock.Shift(now - Clock.GetUtcNow());
         if (lostUnder == LostNodeDataAttribute.Manual)
         {
             // The release has stored the default policy, and only all members together can change it. They keep the level of the release.
             await StartNodesAsync(names, level);
             await UntilAsync(() => Nodes.All(node => node.Membership.Current.Removal?.Mode == RemovalMode.Manual));
-            await Task.WhenAll(Nodes.Select(node => node.StopAsync()));
+            await _running!.DisposeAsync();
         }
 
         await StartNodesAsync(lostUnder is null ? names : names[1..], Capabilities.Current);
         if (lostUnder == LostNodeDataAttribute.Manual) await RemoveAsync(names[0]);
         await Task.WhenAll(Nodes.Select(node => node.Joined)).WaitAsync(WaitTimeout);
 
-        Task StartNodesAsync(string[] started, uint capability)
+        async Task StartNodesAsync(string[] started, uint capability)
         {
-            Nodes = [.. started.Select(name =>
-            {
-                var options = new ActorClusterOptions
-                {
-                    Name = name,
-                    Listen = addresses[Array.IndexOf(names, name)],
-                    Seeds = [.. addresses],
-                    Expect = names.Length,
-                    DataDirectory = Path.Combine(Folder, name),
-                };
-                configure(options);
-                options.Membership = options.Membership with { Capability = capability };
-                if (lostUnder is not null)
-                {
-                    options.Removal = lostUnder;
-                    options.Membership = options.Membership with { Policy = new(GraceMs: 1000, StableMs: 100) };
-                }
+            var builder = new ClusterBuilder(started.Length).Clock(Clock).Setup(setup => setup with { Kinds = kinds() });
+            _running = new(builder.EachNode((number, node) => node.Options(options => Configure(options, started[number], capability))));
+            for (var number = 0; number < started.Length; number++) await _running.StartNodeAsync(number);
+        }
 
-                return new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds(), Time = _time });
-            })];
-            return Task.WhenAll(Nodes.Select(node => node.StartAsync()));
+        void Configure(ActorClusterOptions options, string name, uint capability)
+        {
+            (options.Name, options.DataDirectory, options.Expect) = (name, Path.Combine(Folder, name), names.Length);
+            configure(options);
+            options.Membership = options.Membership with { Capability = capability };
+            if (lostUnder is null) return;
+            options.Removal = lostUnder;
+            options.Membership = options.Membership with { Policy = new(GraceMs: 1000, StableMs: 100) };
         }
     }
 
-    public Task<ActorClusterClient> ConnectAsync(string? token = null) => ActorClusterClient.ConnectAsync(
-        Nodes.Select(node => node.System.Address),
-        new() { Token = token, Time = _time, RequestTimeout = TimeSpan.FromMinutes(1) });
+    public Task<ActorClusterClient> ConnectAsync(string? token = null) =>
+        _running!.ConnectWithAsync(new() { Token = token, Time = Clock, RequestTimeout = TimeSpan.FromMinutes(1) });
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Nodes.Select(node => node.StopAsync()));
+        if (_running is not null) await _running.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
     }
 

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace ActorCluster.Sql.Tests.Upgrades;
 
-/// <summary>A database that the mirror of release 0.7.0 wrote, and the backup that it follows. Data/Write.cs describes their contents.</summary>
+/// <summary>A database that the mirror of a release wrote, and the backup that it follows. Data/Write.cs describes their contents.</summary>
 sealed record ReleasedMirror(TestDatabase Database, string Archive)
 {
     public const string Stored = "stored", Typed = "typed";
@@ -12,10 +12,11 @@ sealed record ReleasedMirror(TestDatabase Database, string Archive)
     /// <param name="servers">The servers.</param>
     /// <param name="engine">The kind of database.</param>
     /// <param name="views"><see cref="Stored"/> or <see cref="Typed"/>.</param>
-    public static async Task<ReleasedMirror> RestoreAsync(TestServers servers, string engine, string views)
+    /// <param name="release">The release that wrote the database.</param>
+    public static async Task<ReleasedMirror> RestoreAsync(TestServers servers, string engine, string views, string release = "0.7.0")
     {
         var folder = servers.NewFolder();
-        await ZipFile.ExtractToDirectoryAsync(Path.Combine(AppContext.BaseDirectory, "Upgrades", "Data", "mirrors-0.7.0.zip"), folder, Soon);
+        await ZipFile.ExtractToDirectoryAsync(Path.Combine(AppContext.BaseDirectory, "Upgrades", "Data", $"mirrors-{release}.zip"), folder, Soon);
         var archive = Path.Combine(folder, "archive");
         if (engine == TestServers.Sqlite) return new(new TestDatabase(engine, Path.Combine(folder, $"{views}.db")), archive);
 

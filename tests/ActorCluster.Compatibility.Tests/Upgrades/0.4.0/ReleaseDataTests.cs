@@ -12,6 +12,8 @@ public sealed class Release0_6DataTests() : ReleaseDataTests("0.6.0", level: 9);
 
 public sealed class Release0_7DataTests() : ReleaseDataTests("0.7.0", level: 10);
 
+public sealed class Release0_8DataTests() : ReleaseDataTests("0.8.0", level: 11);
+
 /// <summary>Opens the data directories and restores the continuous backup that a release wrote with Data/0.4.0/Write.cs.</summary>
 public abstract class ReleaseDataTests : IAsyncLifetime
 {

@@ -1,22 +1,18 @@
 // Runs nodes of 0.4.0, uses the features that it added, and archives their data directories and their continuous backup.
 // The argument is the output path without its extension.
-using System.IO.Compression;
-using System.Text.Json;
 using ActorCluster;
 using ActorCluster.Client;
 using ActorCluster.Grains;
-using ActorCluster.Protocol;
-using ActorCluster.Protocol.Admin;
 using ActorCluster.Tests.Upgrades;
 using ActorCluster.Tests.Upgrades.ReleaseA9154996;
 using ActorCluster.Workflows;
+using static ActorCluster.Tests.Upgrades.WriterCluster;
 
 const string Folder = "three";
 
-// The data records these addresses, and a node that opens it may dial them. No test or example listens on these ports.
-string[] addresses = ["127.0.0.1:11001", "127.0.0.1:11002", "127.0.0.1:11003"];
 var due = DateTimeOffset.UtcNow.AddMinutes(10);
 var contents = new StoredContents(default, due.AddMinutes(1), ["n1", "n2", "n3"], [], []);
+var cluster = new WriterCluster(Folder, contents.Members);
 
 await RunAsync(StoredKinds.ForEarlyRound, snapshotEntries: 100, async (client, nodes) =>
 {
@@ -34,39 +30,18 @@ await RunAsync(StoredKinds.ForLateRound, snapshotEntries: 100_000, async (client
         contents.Histories[instance.Id] = (await client.Workflow<StoredOrder>(instance.Id).GetHistoryAsync()).ToJson();
     await UntilArchivedAsync(client);
 });
-if (DateTimeOffset.UtcNow >= due) throw new InvalidOperationException("The reminders fired before the nodes stopped; run this again.");
+Require(DateTimeOffset.UtcNow < due, "The reminders fired before the nodes stopped");
 
 File.WriteAllLines(args[0] + ".settings.txt", ActorClusterSettings.All.Select(s => $"{s.Field} {s.Option} {s.Variable}"));
 File.Delete(args[0] + ".zip");
-using var archive = ZipFile.Open(args[0] + ".zip", ZipArchiveMode.Create);
-archive.AddDataDirectories(Folder);
-using var description = archive.CreateEntry($"{Folder}/contents.json").Open();
-JsonSerializer.Serialize(description, contents);
+cluster.AddTo(args[0] + ".zip", contents);
 
-async Task RunAsync(Func<GrainKinds> kinds, int snapshotEntries, Func<ActorClusterClient, ClusterNode[], Task> write)
+Task RunAsync(Func<GrainKinds> kinds, int snapshotEntries, Func<ActorClusterClient, ClusterNode[], Task> write) => cluster.RunAsync(kinds, options =>
 {
-    var nodes = contents.Members.Select((name, i) => new ClusterNode(
-        new ActorClusterOptions
-        {
-            Name = name,
-            Listen = addresses[i],
-            Seeds = [.. addresses],
-            Expect = addresses.Length,
-            DataDirectory = Path.Combine(Folder, name),
-            Partitions = 2,
-            SnapshotEntries = snapshotEntries,
-            Roles = name == contents.Members[^1] ? [StoredRendererGrain.Role] : [],
-            DeadLetterAfter = TimeSpan.FromSeconds(1),
-            BackupTo = Path.Combine(Folder, "archive"),
-            BackupInterval = TimeSpan.FromSeconds(2),
-        },
-        new ClusterNodeSetup { Kinds = kinds() })).ToArray();
-    await Task.WhenAll(nodes.Select(node => node.StartAsync()));
-    await Task.WhenAll(nodes.Select(node => node.Joined));
-    await using (var client = await ActorClusterClient.ConnectAsync(addresses, new() { RequestTimeout = TimeSpan.FromMinutes(1) }))
-        await write(client, nodes);
-    await Task.WhenAll(nodes.Select(node => node.StopAsync()));
-}
+    (options.Partitions, options.SnapshotEntries) = (2, snapshotEntries);
+    options.Roles = options.Name == contents.Members[^1] ? [StoredRendererGrain.Role] : [];
+    (options.DeadLetterAfter, options.BackupTo) = (TimeSpan.FromSeconds(1), Path.Combine(Folder, "archive"));
+}, write);
 
 async Task WriteRoundAsync(ActorClusterClient client, string round, int firstAmount, int lag)
 {
@@ -125,24 +100,9 @@ static async Task WriteEventsAsync(ActorClusterClient client, int firstAmount, i
     });
 }
 
-static IEnumerable<Group> GroupsOf(ClusterNode[] nodes) =>
-    nodes.SelectMany(node => node.GroupReport().Groups_).Where(group => group.Id != GroupId.Coordinator.Value);
-
 static async Task<WorkflowEntry> UntilLastAsync(IWorkflowHandle order, Func<WorkflowEntry, bool> condition)
 {
     WorkflowEntry? last = null;
     await UntilAsync(async () => (await order.GetHistoryAsync()).Entries is [.., var entry] && condition(last = entry));
     return last!;
-}
-
-static Task UntilArchivedAsync(ActorClusterClient client)
-{
-    var nowMs = (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-    return UntilAsync(async () => (await client.Admin.MembersAsync()).Backup?.RestorableMs > nowMs);
-}
-
-static async Task UntilAsync(Func<Task<bool>> condition)
-{
-    using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-    while (!await condition()) await Task.Delay(50, deadline.Token);
 }

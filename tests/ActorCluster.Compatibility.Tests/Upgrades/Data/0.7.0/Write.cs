@@ -1,16 +1,14 @@
 // Runs nodes of 0.7.0, stops them during a split, and adds their data directories and their backups to an archive.
 // The argument is the path of that archive without its extension.
-using System.IO.Compression;
 using System.Text;
-using System.Text.Json;
 using ActorCluster;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Tests.Upgrades;
 using ActorCluster.Tests.Upgrades.Release2c7ade7c;
 using ActorCluster.Workflows;
+using static ActorCluster.Tests.Upgrades.WriterCluster;
 
 await WriteClusterAsync(StoredContents.Planned, ["n1"]);
 await WriteClusterAsync(StoredContents.Divided, ["n1", "n2", "n3"]);
@@ -21,6 +19,7 @@ async Task WriteClusterAsync(string folder, string[] members)
     var due = DateTimeOffset.FromUnixTimeSeconds((DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 + 4) * 60);
     var contents = new StoredContents(due.AddSeconds(10), members, []);
     var mail = new BrokenMail();
+    var cluster = new WriterCluster(folder, members);
 
     await RunAsync(snapshotEntries: 100, deadLetterAfter: TimeSpan.FromSeconds(1), async (client, nodes) =>
     {
@@ -39,39 +38,15 @@ async Task WriteClusterAsync(string folder, string[] members)
         await BeginSplitAsync(client, nodes, divides: folder == StoredContents.Divided);
     });
     Require(DateTimeOffset.UtcNow < due, "The reminders fired before the nodes stopped");
+    cluster.AddTo(args[0] + ".zip", contents);
 
-    using var archive = ZipFile.Open(args[0] + ".zip", ZipArchiveMode.Update);
-    archive.AddDataDirectories(folder);
-    using var description = archive.CreateEntry($"{folder}/contents.json").Open();
-    JsonSerializer.Serialize(description, contents);
-
-    async Task RunAsync(int snapshotEntries, TimeSpan deadLetterAfter, Func<ActorClusterClient, ClusterNode[], Task> write)
-    {
-        // The data records these addresses, and a node that opens it may dial them. No test or example listens on these ports.
-        var addresses = Enumerable.Range(11_001, members.Length).Select(port => $"127.0.0.1:{port}").ToArray();
-        var nodes = members.Select((name, i) => new ClusterNode(
-            new ActorClusterOptions
-            {
-                Name = name,
-                Listen = addresses[i],
-                Seeds = [.. addresses],
-                Expect = members.Length,
-                DataDirectory = Path.Combine(folder, name),
-                Partitions = 1,
-                SnapshotEntries = snapshotEntries,
-                GrainsOn = StatePlace.Disk,
-                KeysOn = StatePlace.Disk,
-                DeadLetterAfter = deadLetterAfter,
-                BackupTo = folder == StoredContents.Divided ? Path.Combine(folder, "archive") : null,
-                BackupInterval = TimeSpan.FromSeconds(2),
-            },
-            new ClusterNodeSetup { Kinds = StoredKinds.Of(mail).AddWorkflows(() => new StoredTrip()) })).ToArray();
-        await Task.WhenAll(nodes.Select(node => node.StartAsync()));
-        await Task.WhenAll(nodes.Select(node => node.Joined));
-        await using (var client = await ActorClusterClient.ConnectAsync(addresses, new() { RequestTimeout = TimeSpan.FromMinutes(1) }))
-            await write(client, nodes);
-        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
-    }
+    Task RunAsync(int snapshotEntries, TimeSpan deadLetterAfter, Func<ActorClusterClient, ClusterNode[], Task> write) =>
+        cluster.RunAsync(() => StoredKinds.Of(mail).AddWorkflows(() => new StoredTrip()), options =>
+        {
+            (options.Partitions, options.SnapshotEntries, options.DeadLetterAfter) = (1, snapshotEntries, deadLetterAfter);
+            options.GrainsOn = options.KeysOn = StatePlace.Disk;
+            options.BackupTo = folder == StoredContents.Divided ? Path.Combine(folder, "archive") : null;
+        }, write);
 }
 
 static async Task WriteBallastAsync(ActorClusterClient client)
@@ -127,8 +102,7 @@ static async Task WritePendingAsync(ActorClusterClient client, string customer, 
 static async Task BackUpAsync(ActorClusterClient client, string folder)
 {
     await client.Backups.TakeAsync(new BackupFolder(Path.Combine(folder, "backup")));
-    var nowMs = (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-    await UntilAsync(async () => (await client.Admin.MembersAsync()).Backup?.RestorableMs > nowMs);
+    await UntilArchivedAsync(client);
 }
 
 static async Task BeginSplitAsync(ActorClusterClient client, ClusterNode[] nodes, bool divides)
@@ -146,18 +120,4 @@ static async Task BeginSplitAsync(ActorClusterClient client, ClusterNode[] nodes
     await nodes[^1].StopAsync();
     mayDivide.SetResult();
     await UntilAsync(() => Task.FromResult(nodes.SkipLast(1).All(SplitHoldingGroup.HoldsBothHalves)));
-}
-
-static IEnumerable<Group> GroupsOf(ClusterNode[] nodes) =>
-    nodes.SelectMany(node => node.GroupReport().Groups_).Where(group => group.Id != GroupId.Coordinator.Value);
-
-static async Task UntilAsync(Func<Task<bool>> condition)
-{
-    using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-    while (!await condition()) await Task.Delay(20, deadline.Token);
-}
-
-static void Require(bool condition, string problem)
-{
-    if (!condition) throw new InvalidOperationException($"{problem}; run this again.");
 }
