@@ -24,8 +24,7 @@ public sealed class IndexTests(ITestOutputHelper output) : IDisposable
     [LongFact("ROLLOUTS")]
     public async Task An_index_that_is_added_later_agrees_with_the_states_after_kills_splits_merges_and_a_restore()
     {
-        var application = Checkout.Current.Install(
-            await Checkout.Current.CompileAsync(1, Path.Combine(_directory, "compiled"), "IndexedApplication"), Path.Combine(_directory, "program"));
+        var application = await Checkout.Current.BuildAsync("IndexedApplication", _directory);
         var backup = new BackupFolder(Path.Combine(_directory, "backup"));
         OrderState[] states;
         await using (var cluster = new ApplicationCluster(Path.Combine(_directory, "first"), output, "--ActorCluster:GrainsOn=Disk"))
@@ -55,7 +54,8 @@ public sealed class IndexTests(ITestOutputHelper output) : IDisposable
         var (splits, before) = (round % 2 == 0, (await cluster.Admin.PartitionsAsync()).Partitions_.Count);
         await Eventually.HoldsAsync(ApplicationCluster.Timeout, () => FailureOfAsync(
             cluster.Admin.ChangePartitionAsync(splits ? new ChangePartition { SplitAt = 0 } : new ChangePartition { MergeNext = true })));
-        await cluster.KillAndRestartAsync(round % ApplicationCluster.Size, application, Indexed);
+        await cluster.KillAsync(round % ApplicationCluster.Size);
+        await cluster.RestartAsync(round % ApplicationCluster.Size, application, Indexed);
         await Eventually.HoldsAsync(ApplicationCluster.Timeout, async () =>
             (await cluster.Admin.PartitionsAsync()).Partitions_.Count == before + (splits ? 1 : -1) ? null : "the partitions have not changed");
     }

@@ -44,10 +44,10 @@ public sealed class MixedClusterReadTests(ITestOutputHelper output) : IAsyncLife
     IEnumerable<int> Nodes => Enumerable.Range(0, Cluster.Members);
 
     [LongFact(LongRun)]
-    public Task C10_Busy_callers_get_no_stale_read_while_three_nodes_upgrade_from_0_7() => UpgradeAsync(members: 3);
+    public Task C10_Busy_callers_get_no_stale_read_while_three_nodes_upgrade_from_0_8() => UpgradeAsync(members: 3);
 
     [LongFact(LongRun)]
-    public Task C10_Busy_callers_get_no_stale_read_while_five_nodes_upgrade_from_0_7() => UpgradeAsync(members: 5);
+    public Task C10_Busy_callers_get_no_stale_read_while_five_nodes_upgrade_from_0_8() => UpgradeAsync(members: 5);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -63,8 +63,8 @@ public sealed class MixedClusterReadTests(ITestOutputHelper output) : IAsyncLife
 
     async Task UpgradeAsync(int members)
     {
-        var released = await BuildAsync(await Checkout.BuildReleaseAsync("0.7.0"), "released");
-        var upgraded = await BuildAsync(Checkout.Current, "upgraded");
+        var released = await (await Checkout.BuildReleaseAsync("0.8.0")).BuildAsync("OdometerApplication", _directory);
+        var upgraded = await Checkout.Current.BuildAsync("OdometerApplication", _directory);
         await StartAsync(released, members);
         var last = members - 1;
 
@@ -81,9 +81,6 @@ public sealed class MixedClusterReadTests(ITestOutputHelper output) : IAsyncLife
         await _load.StopAsync();
         output.WriteLine(_load.Summary);
     }
-
-    async Task<string> BuildAsync(Checkout checkout, string name) => checkout.Install(
-        await checkout.CompileAsync(1, Path.Combine(_directory, $"compiled-{name}"), "OdometerApplication"), Path.Combine(_directory, name));
 
     /// <summary>Starts nodes that each lead one partition and have a replica of all others, and then a writer and busy readers.</summary>
     async Task StartAsync(string assembly, int members)
@@ -119,7 +116,7 @@ public sealed class MixedClusterReadTests(ITestOutputHelper output) : IAsyncLife
     {
         await UntilAsync(() => LeadsOdometerAsync(leader), () => $"{ApplicationCluster.NameOf(leader)} leads none of {string.Join(", ", _groups)}.");
 
-        // The busy client collects stamps, but old followers make it leave its reads to the leader. The quiet one always offers to confirm them.
+        // The busy client collects stamps, with which it confirms its own reads. The quiet one has none yet.
         await using var busy = await ActorClusterClient.ConnectAsync(Cluster.Addresses, ClientOptions);
         await using var quiet = await ActorClusterClient.ConnectAsync(Cluster.Addresses, ClientOptions);
         await _load.ReadAsync("a busy client", OdometerLoad.ReaderOf(busy), OdometerLoad.ReadsToResume);

@@ -18,16 +18,16 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [LongFact(FullSuite.Variable)]
-    public Task A_0_7_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
-        UpgradeAsync("0.7.0", capability: 10);
+    public Task A_0_8_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
+        UpgradeAsync("0.8.0", capability: 11);
 
     async Task UpgradeAsync(string releaseVersion, uint capability)
     {
         var release = await Checkout.BuildReleaseAsync(releaseVersion);
-        var released = release.Install(await release.CompileAsync(Version, Folder("compiled-by-release")), Folder("released"));
-        var upgraded = Checkout.Current.Install(await Checkout.Current.CompileAsync(Version, Folder("compiled")), Folder("upgraded"));
+        var released = await release.BuildAsync(Version, _directory);
+        var upgraded = await Checkout.Current.BuildAsync(Version, _directory);
         var operationsPerStep = Environment.GetEnvironmentVariable("ROLLOUTS") is null ? 100 : 200;
-        await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = operationsPerStep };
+        await using var cluster = new ApplicationCluster(Path.Combine(_directory, "data"), output) { OperationsPerStep = operationsPerStep };
         await cluster.StartAsync(released);
         var client = await cluster.StartLoadAsync(released);
         using var odometers = StartBusyReaders(cluster);
@@ -60,10 +60,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.InRange(result.Failures.Count(attempt => attempt.FailedAfter < TimeSpan.FromSeconds(1)), 0, 1);
     }
 
-    /// <summary>
-    /// Reads from a client of this version, and from the grains of all nodes, with enough calls in flight for the new nodes to leave the confirmation
-    /// to them. The nodes of the release neither send stamps nor respond to pings.
-    /// </summary>
+    /// <summary>Reads from a client of this version and from the grains of all nodes, which are busy enough to confirm their own reads.</summary>
     static OdometerLoad StartBusyReaders(ApplicationCluster cluster)
     {
         var load = new OdometerLoad();
@@ -83,19 +80,18 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     {
         const int MostKills = 9;
         var load = new CheckoutLoad(cluster.Client);
-        var results = await load.RunAsync(async () =>
+        for (var kill = 1; kill <= MostKills && !load.Results.Any(result => result.IsRejectedRepeat); kill++)
         {
-            for (var kill = 0; kill < MostKills && !load.Results.Any(result => result.IsRejectedRepeat); kill++)
-            {
-                await cluster.KillAndRestartAsync((kill + 1) % ApplicationCluster.Size, assembly);
-                await load.ProgressAsync();
-            }
-        });
+            // Only the checkouts that are in flight at the kill run again, so the others would only slow the restart.
+            var node = kill % ApplicationCluster.Size;
+            await load.RunAsync(() => cluster.KillAsync(node));
+            await cluster.RestartAsync(node, assembly);
+        }
+
+        var results = load.Results;
         output.WriteLine($"After the upgrade: {CheckoutLoad.Summarize(results)}");
         await load.VerifyAsync();
         CheckoutLoad.AssertNone("stable checkouts have failed", results.Where(result => result is { Basket.IsStable: true, Failure: not null }));
         Assert.Contains(results, result => result.IsRejectedRepeat);
     }
-
-    string Folder(string name) => Path.Combine(_directory, name);
 }

@@ -18,13 +18,13 @@ public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [LongFact("ROLLOUTS")]
-    public Task A_0_7_cluster_on_disk_upgrades_during_splits() => UpgradeAsync("0.7.0", capability: 10);
+    public Task A_0_8_cluster_on_disk_upgrades_during_splits() => UpgradeAsync("0.8.0", capability: 11);
 
     async Task UpgradeAsync(string releaseVersion, uint capability)
     {
         var release = await Checkout.BuildReleaseAsync(releaseVersion);
-        var released = release.Install(await release.CompileAsync(version: 1, Folder("compiled-by-release")), Folder("released"));
-        var upgraded = Checkout.Current.Install(await Checkout.Current.CompileAsync(version: 1, Folder("compiled")), Folder("upgraded"));
+        var released = await release.BuildAsync(version: 1, _directory);
+        var upgraded = await Checkout.Current.BuildAsync(version: 1, _directory);
         string[] settings = ["--ActorCluster:GrainsOn=disk", "--ActorCluster:KeysOn=disk", "--ActorCluster:ReplicaCheckInterval=2s"];
         await using var cluster = new ApplicationCluster(Folder("data"), output, settings) { OperationsPerStep = 100 };
         await cluster.StartAsync(released);

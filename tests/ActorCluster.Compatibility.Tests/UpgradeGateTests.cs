@@ -22,16 +22,16 @@ public sealed class UpgradeGateTests(ITestOutputHelper output) : IDisposable
         foreach (var node in _nodes.Values)
         {
             node.Dispose();
-            output.WriteLine(node.Log);
+            output.WriteLine(node.Log());
         }
 
         Directory.Delete(_directory, recursive: true);
     }
 
     [LongFact("ROLLOUTS")]
-    public async Task With_a_running_node_of_0_6_a_new_node_writes_nothing_to_a_partition_names_the_remedy_and_can_roll_back()
+    public async Task With_a_running_node_of_0_7_a_new_node_writes_nothing_to_a_partition_names_the_remedy_and_can_roll_back()
     {
-        var release = await Checkout.BuildReleaseAsync("0.6.0");
+        var release = await Checkout.BuildReleaseAsync("0.7.0");
         for (var node = 0; node < Size; node++) Start(node, release);
         await AllAreHealthyAsync();
         await WriteAsync(node: 0, "before");
@@ -91,7 +91,7 @@ public sealed class UpgradeGateTests(ITestOutputHelper output) : IDisposable
             () => SendAsync(_nodes[node], HttpMethod.Get, "health"),
             response => response.Body.Contains($"too old: {tooOld}. To continue, stop each of them", StringComparison.Ordinal));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, health.Status);
-        await UntilAsync(() => _nodes[node].Log.Contains($"{tooOld}. To continue, stop each of them", StringComparison.Ordinal));
+        await UntilAsync(() => _nodes[node].Log().Contains($"{tooOld}. To continue, stop each of them", StringComparison.Ordinal));
         return partitions;
     }
 
@@ -135,8 +135,8 @@ public sealed class UpgradeGateTests(ITestOutputHelper output) : IDisposable
 
     async Task StopAsync(int node)
     {
-        await _nodes[node].StopAsync();
-        output.WriteLine(_nodes[node].Log);
+        await _nodes[node].StopCleanlyAsync();
+        output.WriteLine(_nodes[node].Log());
         _nodes[node].Dispose();
         _nodes.Remove(node);
     }

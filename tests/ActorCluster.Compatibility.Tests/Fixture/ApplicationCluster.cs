@@ -59,11 +59,15 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     public async Task DeployAsync(int node, string assembly, params string[] moreSettings)
     {
         output.WriteLine($"{DateTime.UtcNow:T} deploying {LabelOf(assembly)} to {NameOf(node)}");
-        await _nodes[node].StopAsync();
-        output.WriteLine(_nodes[node].Log);
+        await _nodes[node].StopCleanlyAsync();
+        output.WriteLine(_nodes[node].Log());
         _nodes[node].Dispose();
+
+        // The full load runs while leadership moves away and back. In between, it would only take the cores from the starting process.
+        await Task.WhenAll(_clients.Select(client => client.ThrottleAsync(true)));
         _nodes[node] = StartNode(node, assembly, moreSettings);
         await _nodes[node].WaitUntilServingAsync("health");
+        await Task.WhenAll(_clients.Select(client => client.ThrottleAsync(false)));
         await Eventually.HoldsAsync(
             Timeout,
             async () => (await Admin.PartitionsAsync()).Partitions_.Any(p => p.LeaderName == NameOf(node))
@@ -85,14 +89,14 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     /// <summary>Stops an application node as a scale-in does, and waits until every client has made progress since.</summary>
     public async Task StopApplicationNodeAsync(string name)
     {
-        await _applicationNodes[name].StopAsync();
+        await _applicationNodes[name].StopCleanlyAsync();
         KillApplicationNode(name);
         await WaitForProgressAsync();
     }
 
     public void KillApplicationNode(string name)
     {
-        output.WriteLine($"{DateTime.UtcNow:T} {name} ends\n{_applicationNodes[name].Log}");
+        output.WriteLine($"{DateTime.UtcNow:T} {name} ends\n{_applicationNodes[name].Log()}");
         _applicationNodes[name].Dispose();
         _applicationNodes.Remove(name);
     }
@@ -115,16 +119,21 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
 
     public void Signal(int node, int signal) => _nodes[node].Signal(signal);
 
-    /// <summary>Kills a node without warning, starts it again when another one reports the loss, and waits until the cluster is healthy.</summary>
-    public async Task KillAndRestartAsync(int node, string assembly, params string[] moreSettings)
+    /// <summary>Kills a node without warning, and waits until another one reports the loss.</summary>
+    public Task KillAsync(int node)
     {
         _nodes[node].Dispose();
-        output.WriteLine(_nodes[node].Log);
-        await Eventually.HoldsAsync(Timeout, async () =>
+        output.WriteLine(_nodes[node].Log());
+        return Eventually.HoldsAsync(Timeout, async () =>
         {
             using var health = await _nodes[(node + 1) % Members].Http.GetAsync("health/cluster");
             return health.IsSuccessStatusCode ? $"the cluster is reported as healthy without {NameOf(node)}" : null;
         });
+    }
+
+    /// <summary>Starts a killed node again, and waits until the cluster is healthy.</summary>
+    public async Task RestartAsync(int node, string assembly, params string[] moreSettings)
+    {
         await (_nodes[node] = StartNode(node, assembly, moreSettings)).WaitUntilServingAsync("health");
         foreach (var member in _nodes) await member.WaitUntilServingAsync("health/cluster");
     }
@@ -149,9 +158,12 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var client in _clients) client.Dispose();
-        foreach (var node in _nodes.Concat(_applicationNodes.Values)) node.Dispose();
-        foreach (var node in _nodes.Concat(_applicationNodes.Values)) output.WriteLine(node.Log);
+        foreach (var process in _clients.Select(client => client.Process).Concat(_nodes).Concat(_applicationNodes.Values))
+        {
+            process.Dispose();
+            output.WriteLine(process.Log());
+        }
+
         if (_operator is not null) await _operator.DisposeAsync();
     }
 

@@ -1,4 +1,5 @@
 // This node hosts odometers. Over HTTP, a test makes it read them, freezes its clock and cuts its links.
+global using ActorCluster.Testing;
 using ActorCluster;
 using ActorCluster.Testing.Odometers;
 using Microsoft.AspNetCore.Builder;

@@ -37,7 +37,7 @@ public sealed class MailedOrderGrain : SalesGrain, IMailedOrder
 
     public async Task Place(MailedBasket basket)
     {
-        var stable = new Basket(basket.Number, basket.MailsFrom, IsStable: true);
+        var stable = new Basket(basket.Number, IsStable: true);
         await Grains.PaymentOf(basket.Number).Charge(stable, NewEvent(stable));
         try
         {

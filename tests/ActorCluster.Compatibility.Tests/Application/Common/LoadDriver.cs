@@ -20,13 +20,26 @@ sealed class LoadDriver(ActorClusterClient client, long firstOperation)
 
     readonly ConcurrentQueue<Attempt> _attempts = new();
     int _started;
+    volatile int _acknowledged;
     volatile bool _isStopped;
+    volatile bool _isThrottled;
 
     public IReadOnlyList<Attempt> Attempts => [.. _attempts];
 
-    public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => WorkAsync()));
+    public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, Workers).Select(WorkAsync));
 
     public void Stop() => _isStopped = true;
+
+    /// <summary>Sets whether only a quarter of the workers run operations.</summary>
+    public void Throttle(bool isThrottled) => _isThrottled = isThrottled;
+
+    /// <summary>Waits until a number of further operations are acknowledged, and returns the total.</summary>
+    public async Task<int> WaitForAcknowledgmentsAsync(int further, CancellationToken ct)
+    {
+        var goal = _acknowledged + further;
+        while (_acknowledged < goal) await Task.Delay(100, ct);
+        return _acknowledged;
+    }
 
     /// <summary>Reads all effects in the cluster, including those of other clients.</summary>
     public async Task<List<Effect>> ReadEffectsAsync()
@@ -48,17 +61,19 @@ sealed class LoadDriver(ActorClusterClient client, long firstOperation)
         return effects;
     }
 
-    async Task WorkAsync()
+    async Task WorkAsync(int worker)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(400));
-        while (await timer.WaitForNextTickAsync() && !_isStopped && Interlocked.Increment(ref _started) is var number and <= MaxOperations)
+        while (await timer.WaitForNextTickAsync() && !_isStopped && _started < MaxOperations)
         {
-            var operation = firstOperation + number;
+            if (_isThrottled && worker >= Workers / 4) continue;
+            var operation = firstOperation + Interlocked.Increment(ref _started);
             var (method, run) = operation % 10 is 6 or 7 ? ("Key", () => AddToKeyAsync(operation)) : Workload.Choose(client, operation);
             var watch = Stopwatch.StartNew();
             try
             {
                 _attempts.Enqueue(new(operation, method, await run()));
+                Interlocked.Increment(ref _acknowledged);
             }
             catch (Exception e)
             {

@@ -24,8 +24,9 @@ await using var client = await ActorClusterClient.ConnectAsync(seeds.Split(','),
 var load = new LoadDriver(client, app.Configuration.GetValue<long>("FirstOperation"));
 var running = load.RunAsync();
 app.MapGet("/attempts", () => load.Attempts);
-app.MapGet("/acknowledged", () => load.Attempts.Count(attempt => attempt.Receipt is not null));
+app.MapGet("/acknowledged", load.WaitForAcknowledgmentsAsync);
 app.MapGet("/effects", load.ReadEffectsAsync);
+app.MapPost("/throttle", load.Throttle);
 app.MapPost("/stop", async () =>
 {
     load.Stop();

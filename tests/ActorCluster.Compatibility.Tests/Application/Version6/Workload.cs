@@ -10,7 +10,7 @@ static class Workload
     {
         if (operation / 20 % 2 == 0) return LoanWorkload.Choose(grains, operation);
         var cart = grains.CartOf(operation);
-        var basket = new Basket(operation, DateTimeOffset.UtcNow, IsStable: true);
+        var basket = new Basket(operation, IsStable: true);
         return operation % 2 == 0
             ? ("Checkout", () => BranchWorkload.ReceiptAsync(cart.CheckOut(basket), Store.Hops))
             : ("SentCheckout", () => BranchWorkload.ReceiptAsync(cart.Submit(basket), Store.Hops));

@@ -123,7 +123,7 @@ def check_documented_nodes(plane):
 
 
 def check_closing(plane):
-    """The pods run this build from the start. The compatibility tests close a cluster of 0.7.0."""
+    """The pods run this build from the start. The compatibility tests close a cluster of 0.8.0."""
     release = Release(plane, "store", "closing")
     run(*release.install_command("insecure=true", "zones.source=none", "settings.Partitions=2"))
     release.credentials = []

@@ -8,15 +8,14 @@ from pathlib import Path
 from commands import CHART, commit_of, passed, run
 from values import ACCEPTED, KEYS
 
-RELEASE = "0.7.0"
+RELEASE = "0.8.0"
 VERSION = "--kube-version=1.35.0"
 
 
 def render(chart, values):
-    """Renders a release with tokens. The rights on the secret's file are meant to change, and the checksum has all values."""
-    closed = f"{KEYS},tokens.required=true,applicationNodes.tokenSecretName=token"
-    rendered = run("helm", "template", "actorcluster", chart, VERSION, "--set", closed, "--set", values)
-    return re.sub(r" defaultMode: 0440,|, fsGroup: 1654|checksum/pods: .*", "", rendered).splitlines()
+    """Renders a release without its checksum, which has all values."""
+    rendered = run("helm", "template", "actorcluster", chart, VERSION, "--set", KEYS, "--set", values)
+    return re.sub(r"checksum/pods: .*", "", rendered).splitlines()
 
 
 def check_unchanged_values(folder):

@@ -40,9 +40,6 @@ ACCEPTED = {
     f"{NODES},{VOLUME.format('applicationNodes.')},tls.secretName=tls,applicationNodes.tlsSecretName=own": 'secretName: "own"',
     f"{MIRROR},backup.url=s3://bucket/shop,mirror.credentialsSecretName=reader,mirror.args={{--kind=order}}": '- "--kind=order"',
     f"{MIRROR},backup.claimName=backups,{VOLUME.format('mirror.')}": "mountPath: /backups, readOnly: true",
-}
-# The chart of the last release lacks these values.
-ADDED = {
     "tokens.secretName=,insecure=true": 'ActorCluster__Insecure, value: "true"',
     "tls.http=true": 'ActorCluster__HttpTls, value: "on"',
     f"{NODES},tokens.required=true": "items: [{ key: application.token, path: token }]",
@@ -114,7 +111,7 @@ TEMPLATE = ["helm", "template", "actorcluster", CHART, "--kube-version=1.35.0", 
 
 def check_values():
     version = re.search(r"<Version>(.*)</Version>", Path("Directory.Build.props").read_text())[1]
-    for values, expected in (ACCEPTED | ADDED).items():
+    for values, expected in ACCEPTED.items():
         run("helm", "lint", "--strict", CHART, "--kube-version=1.35.0", "--set", KEYS, "--set", values)
         rendered = run(*TEMPLATE, values)
         assert expected.replace("{version}", version) in rendered, f"{values} does not render {expected}"
@@ -122,7 +119,7 @@ def check_values():
         run("kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-", stdin=rendered)
     for values, message in REJECTED.items():
         rejected(message, *TEMPLATE, values)
-    passed(f"{len(ACCEPTED | ADDED)} sets of values pass helm lint and the API server, and {len(REJECTED)} are rejected")
+    passed(f"{len(ACCEPTED)} sets of values pass helm lint and the API server, and {len(REJECTED)} are rejected")
 
 
 def check_manifest():

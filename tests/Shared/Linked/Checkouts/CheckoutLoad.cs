@@ -144,7 +144,7 @@ sealed class CheckoutLoad(ActorClusterClient client)
     async Task CheckOutAsync(bool isStableOnly, bool isOffer)
     {
         var number = Interlocked.Increment(ref _started);
-        var basket = new Basket(number, DateTimeOffset.UtcNow, IsStable: isStableOnly || number % 2 == 0, isOffer);
+        var basket = new Basket(number, IsStable: isStableOnly || number % 2 == 0, isOffer);
         var isSent = number / 2 % 2 == 0;
         try
         {

@@ -2,10 +2,9 @@ namespace ActorCluster.Testing.Checkouts;
 
 /// <summary>The input of a checkout. Its number determines the grains that it changes and the variant that it runs.</summary>
 /// <param name="Number">The number of the checkout, which is unique.</param>
-/// <param name="FilledAt">The client's time.</param>
 /// <param name="IsStable">Whether the handlers pass the same times and IDs in every run.</param>
 /// <param name="IsOffer">Whether it buys the product that all customers want at the same time.</param>
-public sealed record Basket(long Number, DateTimeOffset FilledAt, bool IsStable, bool IsOffer = false);
+public sealed record Basket(long Number, bool IsStable, bool IsOffer = false);
 
 /// <summary>What a grain passes to the next one, which stores it.</summary>
 public sealed record SalesEvent(long Checkout, Guid Id, DateTimeOffset At);

@@ -14,15 +14,9 @@ public abstract class SalesGrain : Grain<SalesState>
 
     public Task<List<SalesEvent>> History() => Task.FromResult(Events.ToList());
 
-    protected static SalesEvent NewEvent(Basket basket)
-    {
-        if (!basket.IsStable) return new(basket.Number, Guid.NewGuid(), DateTime.UtcNow);
-#if WITHOUT_REQUESTED_AT
-        return new(basket.Number, Turn.Current!.NewGuid(), basket.FilledAt);
-#else
-        return new(basket.Number, Turn.Current!.NewGuid(), Turn.Current.RequestedAt);
-#endif
-    }
+    protected static SalesEvent NewEvent(Basket basket) => basket.IsStable
+        ? new(basket.Number, Turn.Current!.NewGuid(), Turn.Current.RequestedAt)
+        : new(basket.Number, Guid.NewGuid(), DateTime.UtcNow);
 }
 
 [Grain(Store.CartKind)]
