@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Grains;
 
 namespace ActorCluster.Cluster.Tests;
@@ -34,12 +33,13 @@ public sealed class ActivationReadTests
     public async Task A_read_that_activates_a_grain_fetches_its_row_from_the_files_once()
     {
         var engine = new EagerRowEngine();
-        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, Configure, setup: (_, setup) => setup with { RowEngine = engine });
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Kinds(AddKinds).Setup(setup => setup with { RowEngine = engine }).Options(Configure)
+            .StartAsync();
+        await using var client = await cluster.ConnectAsync();
         for (var i = 0; i < Notes; i++) await client.StoredNote($"{i}").Write($"note {i}");
         await UntilAsync(() => cluster.Nodes[0].Groups.Any(group => group.Status.SnapshotIndex > Notes / 2));
         await cluster.Nodes[0].DisposeAsync();
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0, AddKinds);
+        await cluster.StartNodeAsync(0);
         await client.StoredNote("0").Read();
         var before = engine.RowsRead;
 

@@ -75,8 +75,7 @@ public sealed class BackupTests : IDisposable
     public async Task A_partition_that_waits_minutes_for_a_slow_destination_is_still_copied()
     {
         var time = new JumpingTime();
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, configure: o => (o.DataDirectory, o.Partitions) = (ActorClusterOptions.InMemory, 1), time: time);
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(1).Clock(time).StartAsync();
         await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address], new() { Time = time });
         var place = new SlowFolder(new BackupFolder(_folder), async () =>
         {
@@ -105,11 +104,7 @@ public sealed class BackupTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    static Task<InProcessCluster> StartAsync(int nodes, int partitions) => InProcessCluster.StartAsync(nodes, configure: options =>
-    {
-        options.DataDirectory = ActorClusterOptions.InMemory;
-        options.Partitions = partitions;
-    });
+    static Task<InProcessCluster> StartAsync(int nodes, int partitions) => new ClusterBuilder(nodes).InMemory().Partitions(partitions).StartAsync();
 
     static async Task WriteAsync(ActorClusterClient client, int writer, CancellationToken stop)
     {

@@ -17,7 +17,7 @@ public class ClusterNodeTests
     [Fact]
     public async Task Three_nodes_form_one_cluster_serve_keys_and_grains_and_survive_a_stopped_node()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
         var (n1, n2, n3) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         Assert.Single(cluster.Nodes.Select(n => n.Membership.ClusterId).Distinct());
 
@@ -55,7 +55,7 @@ public class ClusterNodeTests
 
         // When a node stops, the others report it and nothing is lost.
         await n3.StopAsync();
-        await InProcessCluster.SeesAsync(n1, "n3", MemberState.Unreachable);
+        await n1.SeesAsync("n3", MemberState.Unreachable);
         for (var i = 0; i < 20; i++)
         {
             var get = await n1.Kv.ExecuteAsync($"k{i}", new KvRequest { Get = new KvGet { Key = $"k{i}" } }, Soon);
@@ -68,8 +68,8 @@ public class ClusterNodeTests
 
         // It comes back with its data, as a newer incarnation of itself.
         var before = n3.Uid;
-        cluster.Nodes[2] = await cluster.StartNodeAsync(2);
-        await InProcessCluster.SeesAsync(n1, "n3", MemberState.Up);
+        await cluster.StartNodeAsync(2);
+        await n1.SeesAsync("n3", MemberState.Up);
         Assert.Equal(before, cluster.Nodes[2].Uid);
     }
 
@@ -77,7 +77,7 @@ public class ClusterNodeTests
     [Fact]
     public async Task A_member_whose_log_is_gone_does_not_start_again_under_its_uid()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1);
+        await using var cluster = await new ClusterBuilder().StartAsync();
         await cluster.Nodes[0].StopAsync();
         foreach (var lost in new[] { "log", "snapshots", "forming" }) cluster.Lose(0, lost);
 
@@ -89,10 +89,10 @@ public class ClusterNodeTests
     public async Task G6_A_node_whose_disk_hangs_still_stops_and_keeps_its_directory_locked()
     {
         // The pending write fails only at its request timeout.
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => options.RequestTimeout = TimeSpan.FromSeconds(5));
+        await using var cluster = await new ClusterBuilder().RequestTimeout(TimeSpan.FromSeconds(5)).StartAsync();
         await cluster.Nodes[0].StopAsync();
         var disk = new HangingDisk(new InMemoryFileSystem());
-        var node = await cluster.StartNodeAsync(0, files: disk, shutdown: TimeSpan.FromMilliseconds(500));
+        var node = await cluster.StartNodeAsync(0, hanging => hanging.Files(disk).Options(o => o.ShutdownTimeout = TimeSpan.FromMilliseconds(500)));
         await node.Joined.WaitAsync(Soon);
         disk.Hang();
         try
@@ -102,7 +102,7 @@ public class ClusterNodeTests
             // Stop on another thread, because the test checks that the call returns.
             await Task.Run(node.StopAsync).WaitAsync(Soon);
             Assert.NotNull((await put.WaitAsync(Soon)).Failure);
-            await Assert.ThrowsAsync<FileLockedException>(() => cluster.StartNodeAsync(0, files: disk));
+            await Assert.ThrowsAsync<FileLockedException>(() => cluster.StartNodeAsync(0, again => again.Files(disk)));
         }
         finally
         {
@@ -113,7 +113,7 @@ public class ClusterNodeTests
     [Fact]
     public async Task C3_A_stalled_replica_serves_no_stale_reads_and_blocks_no_reader()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
         var writer = cluster.Nodes[0];
         await WriteAsync(writer, "k", "old");
         var id = (await ReadAsync(writer, "k")).Partition;
@@ -159,7 +159,7 @@ public class ClusterNodeTests
     [Fact]
     public async Task The_admin_actor_answers_and_pushes_changes_to_a_subscriber()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
         var n1 = cluster.Nodes[0];
         var admin = PID.FromAddress(cluster.Nodes[1].System.Address, "admin");
 
@@ -218,7 +218,7 @@ public class ClusterNodeTests
     [Fact]
     public async Task A_node_fails_when_the_host_of_its_partitions_throws()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1);
+        await using var cluster = await new ClusterBuilder().StartAsync();
         var node = cluster.Nodes[0];
 
         var broken = node.Membership.Current with { Partitions = new PartitionMap { Version = 99 } };

@@ -22,7 +22,7 @@ public sealed class CollectionBackupTests : IDisposable
         {
             for (var i = 0; i < Pages; i++) await source.Nodes[0].Grains.CallAsync<Empty>("book", "a", new Int32Value());
             await source.Nodes[0].StopAsync();
-            source.Nodes[0] = await source.StartNodeAsync(0, AddKinds);
+            await source.StartNodeAsync(0);
             await using var reader = await ConnectAsync(source);
             Assert.Equal(Pages, await CountAsync(reader));
             await reader.Backups.TakeAsync(backup);
@@ -41,11 +41,12 @@ public sealed class CollectionBackupTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    static Task<InProcessCluster> StartAsync(string data, int partitions) => InProcessCluster.StartAsync(1, AddKinds, options =>
-    {
-        (options.DataDirectory, options.Partitions, options.RequestTimeout) = (data, partitions, Patience);
-        (options.GrainsOn, options.Raft) = (StatePlace.Disk, options.Raft with { SnapshotEntries = 15 });
-    });
+    static Task<InProcessCluster> StartAsync(string data, int partitions) => new ClusterBuilder().Partitions(partitions).RequestTimeout(Patience)
+        .Kinds(AddKinds).Options(options =>
+        {
+            options.DataDirectory = data;
+            (options.GrainsOn, options.Raft) = (StatePlace.Disk, options.Raft with { SnapshotEntries = 15 });
+        }).StartAsync();
 
     static Task<ActorClusterClient> ConnectAsync(InProcessCluster cluster) =>
         ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address], new() { RequestTimeout = Patience });

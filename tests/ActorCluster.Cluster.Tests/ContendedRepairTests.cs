@@ -8,7 +8,7 @@ public sealed class ContendedRepairTests
     [Fact]
     public async Task A_grain_that_transactions_lock_without_a_pause_can_be_repaired()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, kinds => kinds.Add<PurseGrain>("purse"));
+        await using var cluster = await new ClusterBuilder().Kinds(kinds => kinds.Add<PurseGrain>("purse")).StartAsync();
         var node = cluster.Nodes[0];
         await node.Grains.Purse("shop").Append(1);
         var busy = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -124,14 +124,14 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
         foreach (var (change, partitions) in new[] { (new ChangePartition(), 2), (new ChangePartition { MergeNext = true }, 1) })
         {
             await client.Admin.ChangePartitionAsync(change);
-            await InProcessCluster.KnowsAsync(cluster.Nodes[0], members =>
+            await cluster.Nodes[0].KnowsAsync(members =>
                 members.Partitions!.Partitions is var all && all.Count == partitions && all.All(p => p.CarriedBy == 0 && p.Holders.Count == 0));
             Assert.Equal(letters, await ReadAllAsync(client));
         }
 
         for (var i = 0; i < 50; i++) await client.Kv.PutAsync("until the next snapshot", new byte[1]);
         await cluster.Nodes[0].StopAsync();
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0, AddKinds);
+        await cluster.StartNodeAsync(0);
         Assert.Equal(letters, await ReadAllAsync(client));
         await RetryAllAsync(client, letters);
     }
@@ -234,12 +234,9 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
 
     async Task<InProcessCluster> StartAsync(int nodes, int partitions, Action<ActorClusterOptions>? configure = null)
     {
-        var cluster = await InProcessCluster.StartAsync(nodes, AddKinds, options =>
-        {
-            (options.DataDirectory, options.Partitions, options.RequestTimeout) = (ActorClusterOptions.InMemory, partitions, Patience);
-            options.Grains = options.Grains with { DeadLetterAfter = TimeSpan.FromMilliseconds(50) };
-            configure?.Invoke(options);
-        });
+        var cluster = await new ClusterBuilder(nodes).InMemory().Partitions(partitions).RequestTimeout(Patience).Kinds(AddKinds)
+            .Options(options => options.Grains = options.Grains with { DeadLetterAfter = TimeSpan.FromMilliseconds(50) }).Options(configure)
+            .StartAsync();
         _running.Push(cluster);
         return cluster;
     }

@@ -150,11 +150,9 @@ public sealed class DrainTests : IAsyncLifetime
 
     async Task StartAsync(int nodes, IGrainPlacement? placement = null, int partitions = 1)
     {
-        _cluster = await InProcessCluster.StartAsync(
-            nodes,
-            kinds => kinds.Add("slow", () => new SlowGrain(this), new GrainKindOptions { Placement = placement }),
-            options => options.Partitions = partitions);
-        _client = await ActorClusterClient.ConnectAsync([.. _cluster.Addresses], new() { RequestTimeout = WaitTimeout });
+        _cluster = await new ClusterBuilder(nodes).Partitions(partitions)
+            .Kinds(kinds => kinds.Add("slow", () => new SlowGrain(this), new GrainKindOptions { Placement = placement })).StartAsync();
+        _client = await _cluster.ConnectAsync();
     }
 
     /// <summary>Waits until the preferred leader leads, so that no transfer is due.</summary>
@@ -171,7 +169,7 @@ public sealed class DrainTests : IAsyncLifetime
     async Task ChangeAsync(ChangePartition change, int partitions)
     {
         var version = (await _client.Admin.ChangePartitionAsync(change)).MapVersion;
-        await InProcessCluster.KnowsAsync(_cluster.Nodes[0], members => members.Partitions is { Partitions: var all } map
+        await _cluster.Nodes[0].KnowsAsync(members => members.Partitions is { Partitions: var all } map
             && map.Version >= version && all.Count == partitions && all.All(partition => partition is { CarriedBy: 0, Holders.Count: 0 }));
     }
 

@@ -48,7 +48,7 @@ public class FullDiskTests
     [MemberData(nameof(Cases))]
     public async Task Full_disks_end_no_node_and_everything_recovers(Operation operation, Filling filling)
     {
-        await using var cluster = await SmallDiskCluster.StartAsync();
+        await using var cluster = await FullDiskScenario.StartAsync();
         if (operation is Operation.Merge or Operation.AutomaticMerge) await cluster.ChangeAsync(new ChangePartition(), partitions: 2);
         if (filling == Filling.During) cluster.FillAtNextSnapshot();
         else cluster.Fill();
@@ -69,15 +69,13 @@ public class FullDiskTests
     [Fact]
     public async Task A_node_whose_disk_is_full_transfers_its_leaderships_and_regains_none()
     {
-        await using var cluster = await InProcessCluster.StartAsync(2, configure: options =>
+        await using var cluster = await new ClusterBuilder(2).Options(options =>
         {
             options.LeaderBalanceAfter = TimeSpan.FromMilliseconds(100);
             options.PlacementInterval = TimeSpan.FromMilliseconds(50);
-        });
+        }).StartAsync();
         // Enough space for one log segment, its reserve, and a little for everything else.
-        var full = await cluster.StartNodeAsync(2, files: new InMemoryFileSystem(140 * 1024 * 1024));
-        cluster.Nodes.Add(full);
-        await full.Joined.WaitAsync(Soon);
+        var full = await cluster.AddNodeAsync(node => node.Files(new InMemoryFileSystem(140 * 1024 * 1024)));
         await UntilAsync(() => full.Groups.Any(g => g.Status.Role == RaftRole.Leader), () => Describe(full));
 
         var value = ByteString.CopyFrom(new byte[1024 * 1024]);
@@ -93,7 +91,7 @@ public class FullDiskTests
             await cluster.Nodes[0].Kv.ExecuteAsync(key, new KvRequest { Put = new KvPut { Key = key, Value = bytes } }, Soon);
     }
 
-    static async Task RunAsync(SmallDiskCluster cluster, Operation operation, bool mayBeRejected)
+    static async Task RunAsync(FullDiskScenario cluster, Operation operation, bool mayBeRejected)
     {
         switch (operation)
         {
@@ -114,13 +112,13 @@ public class FullDiskTests
                 Assert.True(mayBeRejected || cluster.Partitions == 1);
                 break;
             case Operation.Move:
-                await cluster.AddNodeAsync();
+                await cluster.AddLargeNodeAsync();
                 await cluster.ChangeAsync(new ChangePartition { MoveTo = "n4" }, partitions: 1);
                 await cluster.HasReplicaAsync(3);
                 break;
             case Operation.Replace:
-                await cluster.StopAsync(2);
-                await cluster.AddNodeAsync();
+                await cluster.LoseNodeAsync(2);
+                await cluster.AddLargeNodeAsync();
                 await UntilAsync(() => Record.ExceptionAsync(() => cluster.Client.Admin.RemoveAsync("n3", "a test", Soon)), error => error is null);
                 await cluster.HasReplicaAsync(3);
                 break;

@@ -115,17 +115,8 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.SingleNode node) :
     [Fact]
     public async Task A_node_that_has_not_joined_rejects_every_request_so_that_the_caller_retries_elsewhere()
     {
-        var addresses = Ports.TakeAddresses(2);
-        var options = new ActorClusterOptions
-        {
-            Name = "alone",
-            Listen = addresses[0],
-            Seeds = [.. addresses],
-            Expect = 2,
-            DataDirectory = ActorClusterOptions.InMemory,
-        };
-        await using var alone = new ClusterNode(options, new ClusterNodeSetup());
-        await alone.StartAsync();
+        await using var unformed = new InProcessCluster(new ClusterBuilder(2).InMemory().DefaultTimeouts());
+        await unformed.StartNodeAsync(0);
         await using var links = new NodeLinks(new LinkOptions { ConnectTimeout = WaitTimeout }, TimeProvider.System);
 
         Failure?[] failures =
@@ -146,7 +137,7 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.SingleNode node) :
                 .GrainReply.Failure;
 
         async Task<LinkMessage> AskAsync(LinkMessage request) =>
-            (await links.AskAsync(alone.System.Address, request, TimeSpan.FromSeconds(60), Soon)).Message!;
+            (await links.AskAsync(unformed.Address, request, TimeSpan.FromSeconds(60), Soon)).Message!;
     }
 
     ImportRequest ImportTo(PartitionView partition, PartitionSnapshot piece) => new()
@@ -158,31 +149,26 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.SingleNode node) :
         Step = new RestoreStep { Run = 1, Number = 1, IsLast = true },
     };
 
-    public sealed class SingleNode : IAsyncLifetime
+    public sealed class SingleNode() : SharedCluster(new ClusterBuilder().InMemory())
     {
         readonly NodeLinks _links = new(new LinkOptions { ConnectTimeout = WaitTimeout }, TimeProvider.System);
-        InProcessCluster _cluster = null!;
 
-        public KeyOperations Kv => _cluster.Nodes[0].Kv;
+        public KeyOperations Kv => Node.Kv;
 
-        internal PartitionMapView Map => PartitionMapView.Of(_cluster.Nodes[0].Membership.Current.Partitions!);
+        internal PartitionMapView Map => PartitionMapView.Of(Node.Membership.Current.Partitions!);
 
-        public async Task InitializeAsync()
-        {
-            _cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
-            await Kv.ListAsync(new(), Soon); // every partition has its leader
-        }
-
-        public async Task DisposeAsync()
+        public override async ValueTask DisposeAsync()
         {
             await _links.DisposeAsync();
-            await _cluster.DisposeAsync();
+            await base.DisposeAsync();
         }
 
         /// <summary>Returns a partition that does not own the key.</summary>
         internal PartitionView Beside(string key) => Map.Partitions.First(p => p.Id != Map.Find(key).Id);
 
         internal async Task<LinkMessage> AskAsync(LinkMessage question) =>
-            (await _links.AskAsync(_cluster.Nodes[0].System.Address, question, TimeSpan.FromSeconds(60), Soon)).Message!;
+            (await _links.AskAsync(Node.System.Address, question, TimeSpan.FromSeconds(60), Soon)).Message!;
+
+        protected override Task PrepareAsync() => Kv.ListAsync(new(), Soon); // every partition has its leader
     }
 }

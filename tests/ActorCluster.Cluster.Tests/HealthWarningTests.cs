@@ -22,7 +22,7 @@ public sealed class HealthWarningTests : IDisposable
         using var certificates = new NodeCertificates();
         using var old = certificates.Authority.Sign("n1", DateTimeOffset.UtcNow.AddHours(1));
         var (time, settings) = (new JumpingTime(), new ActorClusterOptions());
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => certificates.Give(settings = options, old), time: time);
+        await using var cluster = await new ClusterBuilder().Clock(time).Options(options => certificates.Give(settings = options, old)).StartAsync();
         var node = cluster.Nodes[0];
         await node.WarnsAsync("expires at");
 
@@ -39,8 +39,7 @@ public sealed class HealthWarningTests : IDisposable
     public async Task Snapshots_that_find_no_space_are_a_warning_until_one_is_written()
     {
         var disk = new SnapshotQuota();
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, configure: options => options.Partitions = 1, setup: (_, setup) => setup with { Files = disk });
+        await using var cluster = await new ClusterBuilder().Partitions(1).Files(disk).StartAsync();
         var node = cluster.Nodes[0];
         Assert.Null(await PutAsync(node, bytes: 1));
         using var requests = RequestSnapshots(node);
@@ -52,16 +51,16 @@ public sealed class HealthWarningTests : IDisposable
     [Fact]
     public async Task A_replica_that_lost_its_snapshot_is_a_warning_until_a_leader_repairs_it()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: options => options.Partitions = 1);
+        await using var cluster = await new ClusterBuilder(3).Partitions(1).StartAsync();
         Assert.Null(await PutAsync(cluster.Nodes[0], bytes: 1));
         await SnapshotAsync(cluster.Nodes[0]);
         await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
         cluster.Lose(0, "snapshots");
 
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0);
-        cluster.Nodes[1] = await cluster.StartNodeAsync(1);
+        await cluster.StartNodeAsync(0);
+        await cluster.StartNodeAsync(1);
         await cluster.Nodes[0].WarnsAsync("lost data");
-        cluster.Nodes[2] = await cluster.StartNodeAsync(2);
+        await cluster.StartNodeAsync(2);
         await cluster.Nodes[0].StopsWarningAsync("lost data");
     }
 
@@ -70,42 +69,26 @@ public sealed class HealthWarningTests : IDisposable
     {
         var seeds = Path.Combine(_directory.FullName, "seeds");
         using var occupant = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        await using var cluster = await InProcessCluster.StartAsync(1);
-        cluster.Nodes.Add(await StartSecondAsync());
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        await cluster.AddNodeAsync(node => node.InMemory().DefaultTimeouts().Options(options =>
+        {
+            options.Seeds = [cluster.Address, $"file:{seeds}"];
+            occupant.Bind(IPEndPoint.Parse(options.Listen));
+        }));
         await cluster.Nodes[1].WarnsAsync("UDP");
         await cluster.Nodes[1].WarnsAsync("cannot resolve seeds");
         await File.WriteAllTextAsync(seeds, cluster.Nodes[0].System.Address);
         await cluster.Nodes[1].StopsWarningAsync("seeds");
-
-        async Task<ClusterNode> StartSecondAsync()
-        {
-            var options = new ActorClusterOptions
-            {
-                Name = "n2",
-                Listen = Ports.TakeAddress(),
-                Seeds = [cluster.Nodes[0].System.Address, $"file:{seeds}"],
-                Expect = 1,
-                Partitions = 4,
-                DataDirectory = ActorClusterOptions.InMemory,
-            };
-            occupant.Bind(IPEndPoint.Parse(options.Listen));
-            var node = new ClusterNode(options, new ClusterNodeSetup());
-            await node.StartAsync();
-            await node.Joined.WaitAsync(Soon);
-            return node;
-        }
     }
 
     [Fact]
     public async Task An_issuer_that_does_not_respond_is_a_warning()
     {
-        var secret = Path.Combine(_directory.FullName, "secret");
-        await File.WriteAllTextAsync(secret, new string('s', 64));
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options =>
+        await using var cluster = await new ClusterBuilder().Secret().Options(options =>
         {
-            (options.Tokens, options.ClusterSecret) = (true, secret);
+            options.Tokens = true;
             (options.Issuer, options.IssuerAudience, options.IssuerRoles) = ($"http://{Ports.TakeAddress()}", "cluster", "ops=reader");
-        });
+        }).StartAsync();
         await cluster.Nodes[0].WarnsAsync("OpenID Connect issuer");
     }
 
@@ -113,15 +96,14 @@ public sealed class HealthWarningTests : IDisposable
     public async Task Without_RocksDB_a_node_keeps_its_rows_in_memory_and_warns_unless_its_snapshots_need_the_library()
     {
         string? problem = "librocksdb.so was not found";
-        await using var cluster = await InProcessCluster.StartAsync(
-            1,
-            configure: options => (options.Partitions, options.KeysOn) = (1, StatePlace.Disk),
-            setup: (_, setup) => setup with { RowEngine = new FailingEngine(setup.RowEngine!, () => problem) });
+        await using var cluster = await new ClusterBuilder().Partitions(1)
+            .Setup(setup => setup with { RowEngine = new FailingEngine(setup.RowEngine!, () => problem) })
+            .Options(options => options.KeysOn = StatePlace.Disk).StartAsync();
         await cluster.Nodes[0].WarnsAsync(problem);
         Assert.False(await WritesRowFilesAsync());
 
         problem = null;
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0);
+        await cluster.StartNodeAsync(0);
         await cluster.Nodes[0].Joined.WaitAsync(Soon);
         Assert.True(await WritesRowFilesAsync());
 

@@ -11,12 +11,12 @@ public class InMemoryNodeTests
     [Fact]
     public async Task A_node_in_memory_serves_and_is_another_node_after_a_restart()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder().InMemory().StartAsync();
         var before = cluster.Nodes[0];
         await PutAsync(before, "k", "v");
         await before.StopAsync();
 
-        var after = cluster.Nodes[0] = await cluster.StartNodeAsync(0);
+        var after = await cluster.StartNodeAsync(0);
         await after.Joined.WaitAsync(Soon);
 
         Assert.NotEqual(before.Uid, after.Uid);
@@ -29,18 +29,14 @@ public class InMemoryNodeTests
     [Fact]
     public async Task B7_A_restarted_node_in_memory_does_not_answer_for_the_one_before_it_and_the_majority_keeps_what_it_acknowledged()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: o =>
-        {
-            o.DataDirectory = ActorClusterOptions.InMemory;
-            o.GracePeriod = TimeSpan.FromSeconds(1);
-        });
+        await using var cluster = await new ClusterBuilder(3).InMemory().Options(o => o.GracePeriod = TimeSpan.FromSeconds(1)).StartAsync();
         for (var i = 0; i < 10; i++) await PutAsync(cluster.Nodes[0], $"k{i}", $"v{i}");
         var before = cluster.Nodes[2].Uid;
         await cluster.Nodes[2].StopAsync();
 
-        var after = cluster.Nodes[2] = await cluster.StartNodeAsync(2);
+        var after = await cluster.StartNodeAsync(2);
         await after.Joined.WaitAsync(Soon);
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], s => s.Members.Values.All(m => m.Uid != before || m.State == MemberState.Removed));
+        await cluster.Nodes[0].KnowsAsync(s => s.Members.Values.All(m => m.Uid != before || m.State == MemberState.Removed));
 
         Assert.NotEqual(before, after.Uid);
         Assert.Equal(cluster.Nodes[0].Membership.ClusterId, after.Membership.ClusterId);
@@ -50,15 +46,14 @@ public class InMemoryNodeTests
     [Fact]
     public async Task Nodes_in_memory_that_join_enough_durable_ones_get_no_replica_and_no_vote()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: InMemoryFrom("n4"));
-        for (var i = 3; i < 6; i++) cluster.Nodes.Add(await cluster.StartNodeAsync(i));
+        await using var cluster = await new ClusterBuilder(3).Options(InMemoryFrom("n4")).StartAsync();
+        for (var i = 3; i < 6; i++) await cluster.StartNodeAsync(i);
         await Task.WhenAll(cluster.Nodes.Select(node => node.Joined)).WaitAsync(Soon);
 
         // A durable node that joins later shows that the replicas have been balanced.
         var durable = await cluster.StartNodeAsync(6);
-        cluster.Nodes.Add(durable);
-        await InProcessCluster.KnowsAsync(
-            durable, members => members.Partitions?.Partitions.Any(p => p.Replicas.Contains(durable.Uid.Value)) == true);
+        await durable.KnowsAsync(
+            members => members.Partitions?.Partitions.Any(p => p.Replicas.Contains(durable.Uid.Value)) == true);
 
         var members = durable.Membership.Current;
         var holders = members.Partitions!.Partitions.SelectMany(p => p.Replicas).Concat(members.CoordinatorVoters.Select(voter => voter.Value));
@@ -68,9 +63,9 @@ public class InMemoryNodeTests
     [Fact]
     public async Task A_majority_of_nodes_in_memory_beside_a_durable_one_raises_a_warning()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: InMemoryFrom("n2"));
+        await using var cluster = await new ClusterBuilder(3).Options(InMemoryFrom("n2")).StartAsync();
         var node = cluster.Nodes[0];
-        await InProcessCluster.KnowsAsync(node, members => members.Partitions is not null);
+        await node.KnowsAsync(members => members.Partitions is not null);
 
         Assert.Equal(
             "4 partition(s) and the coordinator lose their majority if the nodes without a disk restart together: n2, n3",
@@ -81,14 +76,12 @@ public class InMemoryNodeTests
     public async Task A_file_system_in_memory_that_outlives_the_node_is_a_disk()
     {
         var files = new InMemoryFileSystem();
-        await using var cluster = await InProcessCluster.StartAsync(1);
-        await cluster.Nodes[0].StopAsync();
-        var before = cluster.Nodes[0] = await cluster.StartNodeAsync(0, files: files);
-        await before.Joined.WaitAsync(Soon);
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var before = await cluster.RestartAsync(0, node => node.Files(files));
         await PutAsync(before, "k", "v");
         await before.StopAsync();
 
-        var after = cluster.Nodes[0] = await cluster.StartNodeAsync(0, files: files);
+        var after = await cluster.StartNodeAsync(0, node => node.Files(files));
         await after.Joined.WaitAsync(Soon);
 
         Assert.Equal(before.Uid, after.Uid);

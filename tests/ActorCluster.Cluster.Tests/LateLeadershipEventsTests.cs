@@ -11,7 +11,7 @@ public sealed class LateLeadershipEventsTests
     [Fact]
     public async Task The_events_of_an_election_that_is_already_won_do_not_restart_the_leadership()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => options.Partitions = 1);
+        await using var cluster = await new ClusterBuilder().Partitions(1).StartAsync();
         var node = cluster.Nodes[0];
         var partition = node.Keyspace.Map!.Partitions[0];
         await UntilAsync(() => node.Keyspace.Replica(partition.Group)?.Group.Status.LeaderReady == true);

@@ -14,7 +14,7 @@ public sealed class LeadershipCostTests
 
     static async Task<long> AllocatedByEventAsync(int partitions)
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => options.Partitions = partitions);
+        await using var cluster = await new ClusterBuilder().Partitions(partitions).StartAsync();
         var node = cluster.Nodes[0];
         await UntilAsync(() => node.Keyspace.Led.Count() == partitions);
         return node.Keyspace.Led.Take(10).ToList().Min(leadership =>

@@ -23,8 +23,8 @@ public sealed class LeaseClusterTests : IDisposable
     public async Task Keys_expire_with_their_lease_after_splits_a_merge_a_restart_and_a_restore()
     {
         var (time, ttl, place) = (new JumpingTime(), TimeSpan.FromMinutes(5), new BackupFolder(_folder));
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: o => o.Partitions = 1, time: time);
-        await using var other = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory, time: time);
+        await using var cluster = await new ClusterBuilder().Partitions(1).Clock(time).StartAsync();
+        await using var other = await new ClusterBuilder().InMemory().Clock(time).StartAsync();
         string ending, staying;
         await using (var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]))
         {
@@ -33,8 +33,7 @@ public sealed class LeaseClusterTests : IDisposable
             foreach (var change in (ChangePartition[])[split, new() { Partition = 0, MergeNext = true }, split])
             {
                 var version = (await client.Admin.ChangePartitionAsync(change, Soon)).MapVersion;
-                await InProcessCluster.KnowsAsync(
-                    cluster.Nodes[0],
+                await cluster.Nodes[0].KnowsAsync(
                     members =>
                         members.Partitions is { } map && map.Version > version
                             && map.Partitions.All(p => p.CarriedBy == 0 && p.Holders.Count == 0 && !p.TakesNext));
@@ -43,9 +42,7 @@ public sealed class LeaseClusterTests : IDisposable
             await client.Backups.TakeAsync(place);
         }
 
-        await cluster.Nodes[0].StopAsync();
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0);
-        await cluster.Nodes[0].Joined;
+        await cluster.RestartAsync(0);
         await using (var client = await ActorClusterClient.ConnectAsync([other.Nodes[0].System.Address])) await client.Backups.RestoreAsync(place);
 
         KeyOperations[] both = [cluster.Nodes[0].Kv, other.Nodes[0].Kv];
@@ -66,7 +63,7 @@ public sealed class LeaseClusterTests : IDisposable
     [Fact]
     public async Task A_lease_outlives_its_leader_and_puts_that_meet_its_end_leave_nothing()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        await using var cluster = await new ClusterBuilder(3).InMemory().StartAsync();
         var id = await FillAsync(cluster.Nodes[0].Kv, "a/", Hour);
         var home = PartitionMapView.Of(cluster.Nodes[0].Membership.Current.Partitions!).Find(LeaseIds.Home).Group;
         var leader = cluster.Nodes.Find(node => node.Groups.Any(g => g.Id == home && g.Status.Role == RaftRole.Leader)) ?? cluster.Nodes[0];

@@ -22,22 +22,22 @@ public class LeavingTests
     [Fact]
     public async Task A_draining_member_leads_nothing_and_resumes_when_the_drain_is_canceled()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: options =>
+        await using var cluster = await new ClusterBuilder(3).Options(options =>
         {
             options.PlacementInterval = TimeSpan.FromHours(1);
             options.LeaderBalanceAfter = TimeSpan.FromMilliseconds(200);
             options.OnStop = StopMeaning.Leave;
-        });
+        }).StartAsync();
         var (asked, leaver) = (cluster.Nodes[0], cluster.Nodes[1]);
         await UntilAsync(() => leaver.Groups.Any(Leads));
         await asked.DecideLeaveAsync("n2", stay: false, Soon);
-        await InProcessCluster.SeesAsync(leaver, "n2", MemberState.Leaving);
+        await leaver.SeesAsync("n2", MemberState.Leaving);
         await UntilAsync(() => !leaver.Groups.Any(Leads));
-        await InProcessCluster.SeesAsync(asked, "n2", MemberState.Leaving);
+        await asked.SeesAsync("n2", MemberState.Leaving);
         Assert.Contains("replicas have not begun to move", asked.Members().Members_.Single(m => m.Name == "n2").Note, StringComparison.Ordinal);
 
         await asked.DecideLeaveAsync(leaver.System.Address, stay: true, Soon);
-        await InProcessCluster.SeesAsync(leaver, "n2", MemberState.Up);
+        await leaver.SeesAsync("n2", MemberState.Up);
         await UntilAsync(() => leaver.Groups.Any(Leads));
         Assert.False(leaver.Left.IsCompleted);
 
@@ -53,15 +53,15 @@ public class LeavingTests
     [Fact]
     public async Task A_node_that_leaves_on_stop_is_no_longer_a_member_afterward()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: options =>
+        await using var cluster = await new ClusterBuilder(3).Options(options =>
         {
             options.PlacementInterval = TimeSpan.FromMilliseconds(50);
             options.OnStop = StopMeaning.Leave;
-        });
+        }).StartAsync();
         await cluster.Nodes[1].PrepareStopAsync(Soon);
         Assert.Equal("left", await cluster.Nodes[1].Left.WaitAsync(Soon));
         await cluster.Nodes[1].StopAsync();
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], m => m.Find(cluster.Nodes[1].Uid) is { State: MemberState.Removed, HasLeft: true });
+        await cluster.Nodes[0].KnowsAsync(m => m.Find(cluster.Nodes[1].Uid) is { State: MemberState.Removed, HasLeft: true });
     }
 
     /// <summary>The node's leave request is dropped, as when the coordinator group has lost its majority.</summary>
@@ -70,25 +70,10 @@ public class LeavingTests
     [InlineData(false)]
     public async Task A_leave_on_stop_falls_back_to_a_stop_on_timeout_or_failure(bool fails)
     {
-        var address = Ports.TakeAddresses(1);
-        var options = new ActorClusterOptions
-        {
-            Name = "n1",
-            Listen = address[0],
-            Seeds = address,
-            Expect = 1,
-            DataDirectory = ActorClusterOptions.InMemory,
-            Partitions = 1,
-            OnStop = StopMeaning.Leave,
-            LeaveTimeout = fails ? TimeSpan.FromHours(1) : TimeSpan.FromSeconds(1),
-        };
-        await using var node = new ClusterNode(options, new ClusterNodeSetup
-        {
-            ConfigureSystem = config => config.WithConfigureProps(props => props.WithReceiverMiddleware(
-                next => (context, envelope) => envelope.Message is LeaveRequest ? Task.CompletedTask : next(context, envelope))),
-        });
-        await node.StartAsync();
-        await node.Joined.WaitAsync(Soon);
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(1).DefaultTimeouts().Setup(LongestStopTests.DropLeaveRequests)
+            .Options(options => (options.OnStop, options.LeaveTimeout) = (StopMeaning.Leave, fails ? TimeSpan.FromHours(1) : TimeSpan.FromSeconds(1)))
+            .StartAsync();
+        var node = cluster.Node;
         var prepared = node.PrepareStopAsync(CancellationToken.None);
         if (fails) node.System.EventStream.Publish(new HostActorFailed("test", new IOException("a disk failed")));
         await prepared.WaitAsync(Soon);
@@ -98,7 +83,7 @@ public class LeavingTests
     [Fact]
     public async Task G8_A_member_that_is_removed_while_it_lives_is_back_as_another_incarnation_and_its_old_activations_are_dead()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
         var (removed, other) = (cluster.Nodes[2], cluster.Nodes[0]);
         await UntilAsync(() => removed.Groups.Any(g => g.Id.Value >= GroupId.FirstPartition && Leads(g)));
         var (identity, old) = await ActivatedAtAsync(other, removed);
@@ -108,8 +93,8 @@ public class LeavingTests
 
         // Commit the removal that the end of the grace period would cause.
         await DecideAsync(cluster, new RemoveDecision { Uid = removed.Uid.Value, Incarnation = incarnation, Reason = "unreachable for 30 s" });
-        await InProcessCluster.KnowsAsync(other, m => m.Find(removed.Uid) is { State: MemberState.Up } back && back.Incarnation > incarnation);
-        await InProcessCluster.SeesAsync(removed, "n3", MemberState.Up);
+        await other.KnowsAsync(m => m.Find(removed.Uid) is { State: MemberState.Up } back && back.Incarnation > incarnation);
+        await removed.SeesAsync("n3", MemberState.Up);
 
         await Assert.ThrowsAsync<DeadLetterException>(() => other.System.Root.RequestAsync<CounterValue>(old, new CounterGet(), Soon));
         Assert.Equal(2, (await removed.Grains.CallAsync<CounterValue>("counter", identity, new CounterAdd { Amount = 1 }, Soon)).Value);
@@ -130,11 +115,12 @@ public class LeavingTests
     static async Task DecideAsync(InProcessCluster cluster, RemoveDecision remove)
     {
         var command = new CoordinatorCommand { ClusterId = cluster.Nodes[0].Membership.ClusterId, Remove = remove }.ToByteString();
-        while (true)
+        await UntilAsync(async () =>
         {
             foreach (var node in cluster.Nodes)
-                if ((await node.Membership.Coordinator!.ReplicateAsync(command, Soon)).Value is CoordinatorResult { Ok: true }) return;
-        }
+                if ((await node.Membership.Coordinator!.ReplicateAsync(command, Soon)).Value is CoordinatorResult { Ok: true }) return true;
+            return false;
+        });
     }
 
     /// <summary>
@@ -143,7 +129,7 @@ public class LeavingTests
     static async Task<MembershipSnapshot> AllDecidedAsync(ClusterNode node)
     {
         var decided = await node.DecideLeaveAsync("n1", stay: true, Soon);
-        await InProcessCluster.KnowsAsync(node, members => members.View >= decided.View);
+        await node.KnowsAsync(members => members.View >= decided.View);
         return node.Membership.Current;
     }
 

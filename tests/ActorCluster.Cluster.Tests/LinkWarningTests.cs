@@ -13,9 +13,9 @@ public class LinkWarningTests
         TcpRelay RelayTo(string address) => relays.GetOrAdd(address, static target => new(() => new TcpRelay(IPEndPoint.Parse(target)))).Value;
         try
         {
-            await using var cluster = await InProcessCluster.StartAsync(3, setup: (number, setup) => number > 0
-                ? setup
-                : setup with { ConfigureLinks = links => links with { Via = address => RelayTo(address).Address } });
+            await using var cluster = await new ClusterBuilder(3)
+                .Node(0, node => node.Setup(setup => setup with { ConfigureLinks = links => links with { Via = to => RelayTo(to).Address } }))
+                .StartAsync();
             var relay = RelayTo(cluster.Nodes[1].System.Address);
             relay.Cut();
             await cluster.Nodes[0].WarnsAsync("it cannot connect to n2");

@@ -6,35 +6,26 @@ using Google.Protobuf;
 namespace ActorCluster.Cluster.Tests;
 
 /// <summary>A node must stop within <see cref="ActorClusterOptions.LongestStop"/>, after which its supervisor kills it.</summary>
-public sealed class LongestStopTests : IDisposable
+public sealed class LongestStopTests
 {
-    static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
+    static readonly ClusterBuilder Alone = new ClusterBuilder().Partitions(1).DefaultTimeouts();
 
-    readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("longest-stop-");
-
-    public void Dispose() => _data.Delete(recursive: true);
+    public static ClusterNodeSetup DropLeaveRequests(ClusterNodeSetup setup) => setup with
+    {
+        ConfigureSystem = config => config.WithConfigureProps(props => props.WithReceiverMiddleware(
+            next => (context, envelope) => envelope.Message is LeaveRequest ? Task.CompletedTask : next(context, envelope))),
+    };
 
     [Fact]
     public async Task A_node_that_was_prepared_long_ago_still_stops_in_order()
     {
         var time = new JumpingTime();
-        var options = Alone();
-        await using (var node = new ClusterNode(options, new ClusterNodeSetup { Time = time }))
-        {
-            await node.StartAsync();
-            await node.Joined.WaitAsync(Soon);
-            await node.PrepareStopAsync();
-            time.Jump(TimeSpan.FromHours(1));
-        }
+        await using var cluster = await Alone.Clock(time).StartAsync();
+        await cluster.Node.PrepareStopAsync();
+        time.Jump(TimeSpan.FromHours(1));
+        await cluster.Node.StopAsync();
 
-        await using var again = new ClusterNode(options, new ClusterNodeSetup()); // the directory is no longer locked
-        await again.StartAsync();
-    }
-
-    ActorClusterOptions Alone()
-    {
-        var address = Ports.TakeAddresses(1);
-        return new() { Name = "n1", Listen = address[0], Seeds = address, Expect = 1, DataDirectory = _data.FullName, Partitions = 1 };
+        await cluster.StartNodeAsync(0, node => node.Clock(TimeProvider.System)); // the directory is no longer locked
     }
 
     /// <summary>The node's leave request is dropped and then its disk hangs, so every phase runs to its timeout.</summary>
@@ -44,19 +35,14 @@ public sealed class LongestStopTests : IDisposable
     [InlineData(StopMeaning.Restart, false)]
     public async Task A_node_on_which_everything_hangs_has_stopped_by_then(StopMeaning meaning, bool isPrepared)
     {
-        var options = Alone();
-        (options.OnStop, options.LeaveTimeout) = (meaning, TimeSpan.FromMinutes(20));
-        (options.StopDelay, options.ShutdownTimeout) = (TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(10));
+        ActorClusterOptions options = null!;
         var (time, disk) = (new JumpingTime(), new HangingDisk(new InMemoryFileSystem()));
-        var node = new ClusterNode(options, new ClusterNodeSetup
+        await using var cluster = await Alone.Clock(time).Files(disk).Setup(DropLeaveRequests).Options(own =>
         {
-            Time = time,
-            Files = disk,
-            ConfigureSystem = config => config.WithConfigureProps(props => props.WithReceiverMiddleware(
-                next => (context, envelope) => envelope.Message is LeaveRequest ? Task.CompletedTask : next(context, envelope))),
-        });
-        await node.StartAsync();
-        await node.Joined.WaitAsync(Soon);
+            (options, own.OnStop, own.LeaveTimeout) = (own, meaning, TimeSpan.FromMinutes(20));
+            (own.StopDelay, own.ShutdownTimeout) = (TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(10));
+        }).StartAsync();
+        var node = cluster.Node;
         disk.Hang();
         try
         {

@@ -12,7 +12,7 @@ public sealed class LostAdminResponseTests : IAsyncLifetime
 {
     InProcessCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await InProcessCluster.StartAsync(1, configure: options => options.Partitions = 1);
+    public async Task InitializeAsync() => _cluster = await new ClusterBuilder().Partitions(1).StartAsync();
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
@@ -25,7 +25,7 @@ public sealed class LostAdminResponseTests : IAsyncLifetime
         var error = await Assert.ThrowsAnyAsync<ClusterRequestException>(() => admin.ChangePartitionAsync(new ChangePartition(), Soon));
 
         Assert.Equal((OutcomeKind.Unknown, 1), (error.Outcome, sent));
-        await InProcessCluster.KnowsAsync(_cluster.Nodes[0], members => members.Partitions!.Partitions.Count == 2);
+        await _cluster.Nodes[0].KnowsAsync(members => members.Partitions!.Partitions.Count == 2);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class LostAdminResponseTests : IAsyncLifetime
 
         var first = await admin.ChangePartitionAsync(new ChangePartition(), Soon);
         Assert.Equal(first, await admin.ChangePartitionAsync(sent[0], Soon));
-        await InProcessCluster.KnowsAsync(node, members => members.Partitions!.Partitions is [{ CarriedBy: 0 }, { CarriedBy: 0, Holders: [] }]);
+        await node.KnowsAsync(members => members.Partitions!.Partitions is [{ CarriedBy: 0 }, { CarriedBy: 0, Holders: [] }]);
         Assert.Equal(first, await admin.ChangePartitionAsync(sent[0], Soon));
     }
 

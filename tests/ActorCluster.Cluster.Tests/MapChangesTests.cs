@@ -15,7 +15,7 @@ public sealed class MapChangesTests : IAsyncLifetime
     ClusterNode Node => _cluster.Nodes[0];
 
     public async Task InitializeAsync() =>
-        _cluster = await InProcessCluster.StartAsync(1, configure: o => o.DataDirectory = ActorClusterOptions.InMemory);
+        _cluster = await new ClusterBuilder().InMemory().StartAsync();
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 

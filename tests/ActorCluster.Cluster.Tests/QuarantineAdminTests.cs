@@ -12,14 +12,13 @@ public class QuarantineAdminTests
     public async Task Node_of_another_cluster_is_listed_pushed_as_an_event_refused_as_a_target_and_lifted()
     {
         // The other cluster quarantines this node too. Keep that short, so that the two meet again.
-        await using var other = await InProcessCluster.StartAsync(1, configure: options => options.Quarantine = TimeSpan.FromSeconds(1));
+        await using var other = await new ClusterBuilder().Options(options => options.Quarantine = TimeSpan.FromSeconds(1)).StartAsync();
         var stranger = other.Nodes[0].System.Address;
         string[] more = [];
-        await using var own = await InProcessCluster.StartAsync(1, configure: options => options.Seeds = [.. options.Seeds, .. more]);
+        await using var own = await new ClusterBuilder().Options(options => options.Seeds = [.. options.Seeds, .. more]).StartAsync();
         await own.Nodes[0].StopAsync();
         more = [stranger]; // a node that belongs to a cluster meets one of another
         var node = await own.StartNodeAsync(0);
-        own.Nodes[0] = node;
         await node.Joined.WaitAsync(Soon);
         var admin = PID.FromAddress(node.System.Address, "admin");
 

@@ -16,11 +16,10 @@ public class ReplicaPlacementTests
     [Fact]
     public async Task A_node_that_joins_gets_replicas_and_serves_what_was_written_before()
     {
-        await using var cluster = await InProcessCluster.StartAsync(2, configure: Quick);
+        await using var cluster = await new ClusterBuilder(2).Options(Quick).StartAsync();
         await WriteAsync(cluster.Nodes[0]);
-        cluster.Nodes.Add(await cluster.StartNodeAsync(2));
-        await cluster.Nodes[2].Joined.WaitAsync(Soon);
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => Settled(members) && Loads(members) is [4, 4, 4]);
+        await cluster.AddNodeAsync();
+        await cluster.Nodes[0].KnowsAsync(members => Settled(members) && Loads(members) is [4, 4, 4]);
 
         // Before, both nodes were needed; now any one may fail, including one that supplied the data.
         await cluster.Nodes[0].StopAsync();
@@ -31,15 +30,14 @@ public class ReplicaPlacementTests
     [Fact]
     public async Task A_permanently_lost_node_is_replaced_by_a_spare_one()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: Quick);
+        await using var cluster = await new ClusterBuilder(3).Options(Quick).StartAsync();
         await WriteAsync(cluster.Nodes[0]);
-        cluster.Nodes.Add(await cluster.StartNodeAsync(3));
-        await cluster.Nodes[3].Joined.WaitAsync(Soon);
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => Settled(members) && Loads(members) is [3, 3, 3, 3]);
+        await cluster.AddNodeAsync();
+        await cluster.Nodes[0].KnowsAsync(members => Settled(members) && Loads(members) is [3, 3, 3, 3]);
 
         await cluster.Nodes[1].StopAsync();
-        await InProcessCluster.SeesAsync(cluster.Nodes[0], "n2", MemberState.Removed);
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => Settled(members) && Loads(members) is [4, 4, 4]);
+        await cluster.Nodes[0].SeesAsync("n2", MemberState.Removed);
+        await cluster.Nodes[0].KnowsAsync(members => Settled(members) && Loads(members) is [4, 4, 4]);
 
         // Every partition has three live replicas again, so another node may fail.
         await cluster.Nodes[2].StopAsync();
@@ -55,17 +53,17 @@ public class ReplicaPlacementTests
     [InlineData(false)]
     public async Task Replacing_every_node_by_a_blank_one_loses_nothing(bool waitsUntilReady)
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: Quick);
+        await using var cluster = await new ClusterBuilder(3).Options(Quick).StartAsync();
         await WriteAsync(cluster.Nodes[0]);
         for (var i = 0; i < 3; i++)
         {
             await cluster.Nodes[i].PrepareStopAsync(Soon);
             await cluster.Nodes[i].StopAsync();
             cluster.Wipe(i);
-            var blank = cluster.Nodes[i] = await cluster.StartNodeAsync(i);
+            var blank = await cluster.StartNodeAsync(i);
             await blank.Joined.WaitAsync(Soon);
             if (waitsUntilReady)
-                await InProcessCluster.KnowsAsync(blank, _ => blank.Partitions().Partitions_.Count > 0 && blank.Members().Lacking.Count == 0);
+                await blank.KnowsAsync(_ => blank.Partitions().Partitions_.Count > 0 && blank.Members().Lacking.Count == 0);
         }
 
         foreach (var node in cluster.Nodes) await ReadAsync(node);
@@ -74,11 +72,10 @@ public class ReplicaPlacementTests
     [Fact]
     public async Task A_node_that_leaves_hands_its_replicas_over_first_and_keeps_nothing_of_them()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: Quick);
+        await using var cluster = await new ClusterBuilder(3).Options(Quick).StartAsync();
         await WriteAsync(cluster.Nodes[0]);
-        cluster.Nodes.Add(await cluster.StartNodeAsync(3));
-        await cluster.Nodes[3].Joined.WaitAsync(Soon);
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => Settled(members) && Loads(members) is [3, 3, 3, 3]);
+        await cluster.AddNodeAsync();
+        await cluster.Nodes[0].KnowsAsync(members => Settled(members) && Loads(members) is [3, 3, 3, 3]);
 
         var leaver = cluster.Nodes[1];
         Assert.Equal("left", await leaver.Membership.LeaveAsync(Soon));
@@ -99,17 +96,16 @@ public class ReplicaPlacementTests
     [Fact]
     public async Task A_node_that_comes_back_after_its_removal_forgets_its_old_replicas_and_gets_new_ones()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: Quick);
+        await using var cluster = await new ClusterBuilder(3).Options(Quick).StartAsync();
         await WriteAsync(cluster.Nodes[0]);
-        cluster.Nodes.Add(await cluster.StartNodeAsync(3));
-        await cluster.Nodes[3].Joined.WaitAsync(Soon);
+        await cluster.AddNodeAsync();
         await cluster.Nodes[1].StopAsync();
-        await InProcessCluster.SeesAsync(cluster.Nodes[0], "n2", MemberState.Removed);
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => Settled(members) && Loads(members) is [4, 4, 4]);
+        await cluster.Nodes[0].SeesAsync("n2", MemberState.Removed);
+        await cluster.Nodes[0].KnowsAsync(members => Settled(members) && Loads(members) is [4, 4, 4]);
 
-        var back = cluster.Nodes[1] = await cluster.StartNodeAsync(1);
+        var back = await cluster.StartNodeAsync(1);
         await back.Joined.WaitAsync(Soon);
-        await InProcessCluster.KnowsAsync(back, members => Settled(members) && Loads(members) is [3, 3, 3, 3]);
+        await back.KnowsAsync(members => Settled(members) && Loads(members) is [3, 3, 3, 3]);
         await UntilAsync(() => back.Groups.Count(g => g.Id.Value >= GroupId.FirstPartition) == 3);
         await UntilAsync(() => back.Groups.All(g => g.Status is { Suspicion: null, IsLeftOut: false }));
         await cluster.Nodes[0].StopAsync();
@@ -122,26 +118,22 @@ public class ReplicaPlacementTests
     [Fact]
     public async Task Moves_continue_whichever_node_restarts()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: options =>
+        await using var cluster = await new ClusterBuilder(3).Partitions(8).Options(options =>
         {
             Quick(options);
             options.GracePeriod = TimeSpan.FromMinutes(5);
-            options.Partitions = 8;
-        });
+        }).StartAsync();
         await WriteAsync(cluster.Nodes[0]);
-        cluster.Nodes.Add(await cluster.StartNodeAsync(3));
+        await cluster.StartNodeAsync(3);
         for (var i = 0; i < 4; i++)
         {
             var observer = cluster.Nodes[(i + 1) % 4];
-            await InProcessCluster.KnowsAsync(
-                observer,
+            await observer.KnowsAsync(
                 members => members.Partitions is not null && (!Settled(members) || Loads(members) is [6, 6, 6, 6]));
-            await cluster.Nodes[i].StopAsync();
-            cluster.Nodes[i] = await cluster.StartNodeAsync(i);
-            await cluster.Nodes[i].Joined.WaitAsync(Soon);
+            await cluster.RestartAsync(i);
         }
 
-        foreach (var node in cluster.Nodes) await InProcessCluster.KnowsAsync(node, members => Settled(members) && Loads(members) is [6, 6, 6, 6]);
+        foreach (var node in cluster.Nodes) await node.KnowsAsync(members => Settled(members) && Loads(members) is [6, 6, 6, 6]);
         await UntilAsync(() => cluster.Nodes.All(n => n.Groups.Count(g => g.Id.Value >= GroupId.FirstPartition) == 6));
         await cluster.Nodes[0].StopAsync();
         await ReadAsync(cluster.Nodes[3]);
@@ -153,16 +145,16 @@ public class ReplicaPlacementTests
     [Fact]
     public async Task After_a_forced_recovery_the_groups_regrow_automatically()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: Quick);
+        await using var cluster = await new ClusterBuilder(3).Options(Quick).StartAsync();
         await WriteAsync(cluster.Nodes[0]);
         foreach (var node in cluster.Nodes) await node.StopAsync();
         cluster.RecoverAlone(0);
         cluster.Wipe(1);
         cluster.Wipe(2);
 
-        for (var i = 0; i < 3; i++) cluster.Nodes[i] = await cluster.StartNodeAsync(i);
+        for (var i = 0; i < 3; i++) await cluster.StartNodeAsync(i);
         await Task.WhenAll(cluster.Nodes.Select(n => n.Joined)).WaitAsync(Soon);
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => Settled(members) && Loads(members) is [4, 4, 4]);
+        await cluster.Nodes[0].KnowsAsync(members => Settled(members) && Loads(members) is [4, 4, 4]);
         await UntilAsync(() => cluster.Nodes[0].Groups.All(g => g.Status.Voters.Count == 3));
         await cluster.Nodes[0].StopAsync();
         await ReadAsync(cluster.Nodes[1]);
@@ -172,17 +164,16 @@ public class ReplicaPlacementTests
     [Fact]
     public async Task Leaders_are_even_again_after_a_node_was_away()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: options =>
+        await using var cluster = await new ClusterBuilder(3).Partitions(6).Options(options =>
         {
             Quick(options);
             options.GracePeriod = TimeSpan.FromMinutes(5);
-            options.Partitions = 6;
             options.LeaderBalanceAfter = TimeSpan.FromMilliseconds(300);
-        });
+        }).StartAsync();
         await UntilAsync(() => Leads(cluster) is [2, 2, 2]);
         await cluster.Nodes[1].StopAsync();
         await UntilAsync(() => Leads(cluster) is [_, 0, _] leads && leads.Sum() == 6);
-        cluster.Nodes[1] = await cluster.StartNodeAsync(1);
+        await cluster.StartNodeAsync(1);
         await UntilAsync(() => Leads(cluster) is [2, 2, 2]);
     }
 

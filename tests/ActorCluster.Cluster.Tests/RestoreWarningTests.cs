@@ -13,8 +13,7 @@ public sealed class RestoreWarningTests : IDisposable
     [Fact]
     public async Task A_restore_that_holds_back_messages_and_reminders_is_a_warning_until_it_ends()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, configure: o => (o.DataDirectory, o.Partitions) = (ActorClusterOptions.InMemory, 2));
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(2).StartAsync();
         var node = cluster.Nodes[0];
         await using var client = await ActorClusterClient.ConnectAsync([node.System.Address]);
         for (var i = 0; i < 20; i++) await client.Grains.CallAsync<CounterValue>("counter", $"c{i}", new CounterAdd { Amount = 1 });

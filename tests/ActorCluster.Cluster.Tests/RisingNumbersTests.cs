@@ -27,8 +27,7 @@ public sealed class RisingNumbersTests : IDisposable
         foreach (var (restore, take) in new (BackupFolder?, BackupFolder?)[] { (null, first), (first, second), (second, null), (first, null) })
         {
             time.Jump(TimeSpan.FromMinutes(1));
-            await using var cluster = await InProcessCluster.StartAsync(
-                1, Kinds, o => (o.DataDirectory, o.Partitions) = (ActorClusterOptions.InMemory, 1), time);
+            await using var cluster = await new ClusterBuilder().InMemory().Partitions(1).Kinds(Kinds).Clock(time).StartAsync();
             await using var client = await ConnectAsync(cluster);
             await EpochAsync(client); // An activation from before the restore must not keep its epoch.
             if (restore is not null) await client.Backups.RestoreAsync(restore);
@@ -38,7 +37,7 @@ public sealed class RisingNumbersTests : IDisposable
 
             await client.Backups.TakeAsync(take);
             await client.Admin.ChangePartitionAsync(new ChangePartition { SplitAt = ulong.MaxValue });
-            await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => members.Partitions is { Partitions: [_, { CarriedBy: 0 }] });
+            await cluster.Nodes[0].KnowsAsync(members => members.Partitions is { Partitions: [_, { CarriedBy: 0 }] });
             for (var i = 0; i < 10; i++) lost = await IssueAsync(client);
         }
     }
@@ -46,7 +45,7 @@ public sealed class RisingNumbersTests : IDisposable
     [Fact]
     public async Task A_forced_recovery_exceeds_the_committed_entries_that_the_survivor_lacks()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, Kinds, o => o.Partitions = 1);
+        await using var cluster = await new ClusterBuilder(3).Partitions(1).Kinds(Kinds).StartAsync();
         Issued lost;
         await using (var client = await ConnectAsync(cluster, node: 1))
         {
@@ -59,7 +58,7 @@ public sealed class RisingNumbersTests : IDisposable
 
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.StopAsync()));
         cluster.RecoverAlone(0);
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0, Kinds);
+        await cluster.StartNodeAsync(0);
         await cluster.Nodes[0].Joined.WaitAsync(Soon);
         await using var recovered = await ConnectAsync(cluster);
         await CheckAboveAsync(recovered, lost);

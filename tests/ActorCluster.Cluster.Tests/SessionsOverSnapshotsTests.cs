@@ -20,13 +20,12 @@ public sealed class SessionsOverSnapshotsTests : IDisposable
     [Fact]
     public async Task E12_A_retried_write_gets_its_stored_reply_from_a_replica_restored_from_a_snapshot()
     {
-        await using var cluster = await InProcessCluster.StartAsync(2, configure: options =>
+        await using var cluster = await new ClusterBuilder(2).Partitions(1).Options(options =>
         {
-            options.Partitions = 1;
             options.PlacementInterval = TimeSpan.FromMilliseconds(50);
             options.Raft = options.Raft with { SnapshotEntries = 500, KeepTailEntries = 0 };
             _certificates.Give(options);
-        });
+        }).StartAsync();
         var opened = await SendAsync(cluster.Nodes[0], new KvRequest { OpenSession = new OpenSession { Owner = 7 } });
         var write =
             new KvRequest { Session = new SessionRef { SessionId = opened.SessionId, Sequence = 1, LowestPending = 1 }, Put = Put("k", "first") };
@@ -40,7 +39,6 @@ public sealed class SessionsOverSnapshotsTests : IDisposable
         await UntilAsync(() => cluster.Nodes.All(node => Replica(node)!.Status.SnapshotIndex > first.Version));
         var written = cluster.Nodes.Max(node => Replica(node)!.Status.CommitIndex);
         var newcomer = await cluster.StartNodeAsync(2);
-        cluster.Nodes.Add(newcomer);
         await UntilAsync(() => Replica(newcomer)?.Status is { Suspicion: null } s && s.Voters.Contains(newcomer.Uid) && s.AppliedIndex > written);
         var status = Replica(newcomer)!.Status;
         Assert.True(status.AppliedEntries < status.AppliedIndex, "the replica applied every entry instead of installing a snapshot");

@@ -14,16 +14,14 @@ public class SplitClusterTests
     [Fact]
     public async Task Partitions_split_under_concurrent_writes_without_errors()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
         var written = new int[Writers];
         await WriteAsync(cluster, written, [.. new uint[] { 0, 1, 2, 3, 0 }.Select(p => new ChangePartition { Partition = p })]);
         Assert.Equal(9, cluster.Nodes[2].Membership.Current.Partitions!.Partitions.Count);
         await CheckAsync(cluster.Nodes[0], written);
 
         // The new groups' data is durable on disk.
-        await cluster.Nodes[2].StopAsync();
-        cluster.Nodes[2] = await cluster.StartNodeAsync(2);
-        await cluster.Nodes[2].Joined;
+        await cluster.RestartAsync(2);
         await cluster.Nodes[1].StopAsync();
         await CheckAsync(cluster.Nodes[2], written);
     }
@@ -33,9 +31,7 @@ public class SplitClusterTests
     public async Task Partitions_merge_under_concurrent_writes_without_errors()
     {
         // no automatic replica moves
-        await using var cluster = await InProcessCluster.StartAsync(
-            4,
-            configure: o => (o.Partitions, o.PlacementInterval) = (2, TimeSpan.FromHours(1)));
+        await using var cluster = await new ClusterBuilder(4).Partitions(2).Options(o => o.PlacementInterval = TimeSpan.FromHours(1)).StartAsync();
         var map = cluster.Nodes[0].Membership.Current.Partitions!;
         var without = cluster.Nodes.First(n => !map.Partitions[0].Replicas.Contains(n.Uid.Value));
         var written = new int[Writers];
@@ -54,7 +50,7 @@ public class SplitClusterTests
         // A node that was down during the next merge has replicas of groups that no longer exist, and none of the new group.
         await cluster.Nodes[3].StopAsync();
         await WriteAsync(cluster, written, new ChangePartition { Partition = 1 }, new ChangePartition { Partition = 1, MergeNext = true });
-        cluster.Nodes[3] = await cluster.StartNodeAsync(3);
+        await cluster.StartNodeAsync(3);
         await cluster.Nodes[3].Joined;
         await CheckAsync(cluster.Nodes[3], written);
     }
@@ -64,15 +60,15 @@ public class SplitClusterTests
     public async Task G7_A_merge_needs_no_election_timeout_while_its_preferred_leader_is_down()
     {
         var electionTicks = new ActorClusterOptions().ElectionTicksMin;
-        await using var cluster = await InProcessCluster.StartAsync(
-            3, configure: o => (o.Partitions, o.PlacementInterval, o.ElectionTicksMin) = (1, TimeSpan.FromHours(1), electionTicks));
+        await using var cluster = await new ClusterBuilder(3).Partitions(1)
+            .Options(o => (o.PlacementInterval, o.ElectionTicksMin) = (TimeSpan.FromHours(1), electionTicks)).StartAsync();
         await WriteAsync(cluster, new int[Writers], new ChangePartition());
         var preferred = cluster.Nodes.Single(node => node.Uid.Value == node.Membership.Current.Partitions!.Partitions[0].Replicas[0]);
         electionTicks = 1000;
         foreach (var (number, node) in cluster.Nodes.Index().Where(other => other.Item != preferred).ToList())
         {
             await node.StopAsync();
-            var started = cluster.Nodes[number] = await cluster.StartNodeAsync(number);
+            var started = await cluster.StartNodeAsync(number);
             await UntilAsync(() => started.Groups.Count(group => !group.Status.Leader.IsNone) == 3);
         }
 
@@ -88,16 +84,13 @@ public class SplitClusterTests
     [Fact]
     public async Task An_oversized_partition_is_split_automatically()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            1,
-            configure: o => (o.DataDirectory, o.Partitions, o.SplitMegabytes) = (ActorClusterOptions.InMemory, 1, 1));
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(1).Options(o => o.SplitMegabytes = 1).StartAsync();
         var value = ByteString.CopyFrom(new byte[50_000]);
         for (var i = 0; i < 30; i++)
             Assert.Null(
                 (await cluster.Nodes[0].Kv.ExecuteAsync($"{i}", new KvRequest { Put = new KvPut { Key = $"{i}", Value = value } }, Soon)).Failure);
 
-        await InProcessCluster.KnowsAsync(
-            cluster.Nodes[0],
+        await cluster.Nodes[0].KnowsAsync(
             members => members.Partitions is { Partitions.Count: 2 } map && map.Partitions.All(p => p.CarriedBy == 0 && p.Holders.Count == 0));
         for (var i = 0; i < 30; i++)
             Assert.Equal(value, (await cluster.Nodes[0].Kv.ExecuteAsync($"{i}", new KvRequest { Get = new KvGet { Key = $"{i}" } }, Soon)).Value);
@@ -136,8 +129,7 @@ public class SplitClusterTests
             await Task.WhenAny([change, .. writers]).Unwrap();
             var version = (await change).MapVersion;
             // The next change may be requested through any of these nodes.
-            await Task.WhenAll(cluster.Nodes.Take(3).Select(node => InProcessCluster.KnowsAsync(
-                node,
+            await Task.WhenAll(cluster.Nodes.Take(3).Select(node => node.KnowsAsync(
                 members =>
                     members.Partitions is { } map && map.Version > version
                         && map.Partitions.All(p => p.CarriedBy == 0 && p.Holders.Count == 0 && !p.TakesNext))));

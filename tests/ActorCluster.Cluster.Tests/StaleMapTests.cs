@@ -111,16 +111,14 @@ public sealed class StaleMapTests : IAsyncLifetime
     async Task SplitAsync(ClusterNode node, uint partition)
     {
         var planned = await (await ConnectAsync(node)).Admin.ChangePartitionAsync(new ChangePartition { Partition = partition });
-        await InProcessCluster.KnowsAsync(node, members =>
+        await node.KnowsAsync(members =>
             members.Partitions is { } map && map.Version > planned.MapVersion && map.Partitions.All(p => p.CarriedBy == 0 && p.Holders.Count == 0));
     }
 
     async Task<(ClusterNode Node, ActorClusterClient Client)> StartAsync(bool holdsBack = false)
     {
-        var cluster = await InProcessCluster.StartAsync(
-            1,
-            kinds => kinds.Add("relay", () => new RelayGrain(holdsBack)),
-            o => (o.DataDirectory, o.Partitions, o.RequestTimeout) = (ActorClusterOptions.InMemory, 1, Patience));
+        var cluster = await new ClusterBuilder().InMemory().Partitions(1).RequestTimeout(Patience)
+            .Kinds(kinds => kinds.Add("relay", () => new RelayGrain(holdsBack))).StartAsync();
         _running.Push(cluster);
         return (cluster.Nodes[0], await ConnectAsync(cluster.Nodes[0]));
     }

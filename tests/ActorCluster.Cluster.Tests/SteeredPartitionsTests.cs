@@ -10,9 +10,9 @@ public class SteeredPartitionsTests
     [Fact]
     public async Task A_replica_moves_to_the_node_that_is_named_and_then_leads_there()
     {
-        await using var cluster = await InProcessCluster.StartAsync(4, configure: options =>
-            (options.Partitions, options.PlacementInterval, options.LeaderBalanceAfter) =
-                (1, TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(300)));
+        await using var cluster = await new ClusterBuilder(4).Partitions(1)
+            .Options(o => (o.PlacementInterval, o.LeaderBalanceAfter) = (TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(300)))
+            .StartAsync();
         await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
         await client.Kv.PutAsync("key", "value"u8.ToArray(), ct: Soon);
         var before = Assert.Single((await client.Admin.PartitionsAsync(Soon)).Partitions_).ReplicaNames;
@@ -38,15 +38,13 @@ public class SteeredPartitionsTests
     [Fact]
     public async Task Concurrent_commands_for_different_partitions_are_all_executed()
     {
-        await using var cluster = await InProcessCluster.StartAsync(
-            3,
-            configure: o => (o.Partitions, o.PlacementInterval) = (6, TimeSpan.FromHours(1)));
+        await using var cluster = await new ClusterBuilder(3).Partitions(6).Options(o => o.PlacementInterval = TimeSpan.FromHours(1)).StartAsync();
         await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
         var leader = cluster.Nodes[2];
 
         var decided = await Task.WhenAll(Enumerable.Range(0, 6).Select(partition => LeadAsync(client, (uint)partition, leader.Name)));
 
-        await InProcessCluster.KnowsAsync(leader, members => members.Partitions!.Version >= decided.Max(d => d.MapVersion));
+        await leader.KnowsAsync(members => members.Partitions!.Version >= decided.Max(d => d.MapVersion));
         Assert.All(PartitionMapView.Of(leader.Membership.Current.Partitions!).Partitions, p => Assert.Equal(leader.Uid, p.PreferredLeader));
     }
 

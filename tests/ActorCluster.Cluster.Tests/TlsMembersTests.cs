@@ -18,7 +18,7 @@ public sealed class TlsMembersTests : IAsyncLifetime
 
     string Node => _cluster.Nodes[0].System.Address;
 
-    public async Task InitializeAsync() => _cluster = await InProcessCluster.StartAsync(1, configure: options => _certificates.Give(options));
+    public async Task InitializeAsync() => _cluster = await new ClusterBuilder().Options(options => _certificates.Give(options)).StartAsync();
 
     public async Task DisposeAsync()
     {

@@ -18,7 +18,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 
 /// <summary>On every endpoint, two tokens that use the same idempotency key or session stay apart, and retries take effect once.</summary>
 [Collection(TokensCollection.Name)]
-public sealed class BoundCallersTests(TokensCluster cluster)
+public sealed class BoundCallersTests(GuardedApis cluster)
 {
     const string Key = "the same key";
 
@@ -45,7 +45,7 @@ public sealed class BoundCallersTests(TokensCluster cluster)
     {
         using var channel = ChannelTo(node);
         var add = new V1.AddToKeyRequest { Key = "bound/grpc", Amount = 1, IdempotencyKey = Key };
-        return (await new V1.Keys.KeysClient(channel).AddAsync(add, cluster.Grpc(token))).Value;
+        return (await new V1.Keys.KeysClient(channel).AddAsync(add, cluster.GrpcAs(token))).Value;
     });
 
     [Fact]
@@ -60,20 +60,20 @@ public sealed class BoundCallersTests(TokensCluster cluster)
             Protobuf = new CounterAdd { Amount = 1 }.ToByteString(),
             IdempotencyKey = Key,
         };
-        return CounterValue.Parser.ParseFrom((await new V1.Grains.GrainsClient(channel).CallAsync(call, cluster.Grpc(token))).Protobuf).Value;
+        return CounterValue.Parser.ParseFrom((await new V1.Grains.GrainsClient(channel).CallAsync(call, cluster.GrpcAs(token))).Protobuf).Value;
     });
 
     [Fact]
     public Task Grains_with_the_client() => CheckAsync(async (node, token) =>
     {
-        await using var client = await cluster.ConnectAsync(node, token);
+        await using var client = await cluster.ConnectAsync(token, node);
         return (await client.Grains.Once(Key).CallAsync<CounterValue>("board", "bound", new CounterAdd { Amount = 1 })).Value;
     });
 
     [Fact]
     public Task Keys_sent_directly_to_their_actor() => CheckAsync(async (node, token) =>
     {
-        await using var client = await cluster.ConnectAsync(node, token);
+        await using var client = await cluster.ConnectAsync(token, node);
         var add = new KvRequest { IdempotencyKey = Key, Add = new() { Key = "bound/actor", Amount = 1 } };
         return (await client.Cluster.RequestAsync<KvReply>("bound/actor", "kv", add, Soon)).Number;
     });
@@ -90,7 +90,7 @@ public sealed class BoundCallersTests(TokensCluster cluster)
             Values = """{"one":1}""",
             IdempotencyKey = Key,
         };
-        await new V1.Tables.TablesClient(channel).UpdateAsync(update, cluster.Grpc(token));
+        await new V1.Tables.TablesClient(channel).UpdateAsync(update, cluster.GrpcAs(token));
     });
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class BoundCallersTests(TokensCluster cluster)
     [Fact]
     public async Task A_rotated_token_keeps_its_idempotency_keys()
     {
-        await using var admin = await cluster.ConnectAsync(0, "operator");
+        await using var admin = await cluster.ConnectAsync("operator", node: 0);
         var before = await admin.Access.CreateAsync("bound-rotated", AccessRole.Writer);
         var first = await HttpAsync(0, before, HttpMethod.Patch, "/v1/kv/bound/rotated?add=1");
         var retry = await HttpAsync(1, await admin.Access.RotateAsync("bound-rotated"), HttpMethod.Patch, "/v1/kv/bound/rotated?add=1");
@@ -167,9 +167,9 @@ public sealed class BoundCallersTests(TokensCluster cluster)
     {
         using var channel = ChannelTo(0);
         var tables = new V1.Tables.TablesClient(channel);
-        await tables.CreateAsync(new() { Table = table, PartitionKey = new() { Name = "id" } }, cluster.Grpc("writer"));
+        await tables.CreateAsync(new() { Table = table, PartitionKey = new() { Name = "id" } }, cluster.GrpcAs("writer"));
         foreach (var (node, token) in new[] { (0, "writer"), (0, "operator"), (1, "writer"), (1, "operator") }) await add(node, token);
-        using var item = JsonDocument.Parse((await tables.GetAsync(new() { Table = table, Key = """{"id":"a"}""" }, cluster.Grpc("writer"))).Item);
+        using var item = JsonDocument.Parse((await tables.GetAsync(new() { Table = table, Key = """{"id":"a"}""" }, cluster.GrpcAs("writer"))).Item);
         Assert.Equal(2, item.RootElement.GetProperty("n").GetInt32());
     }
 

@@ -13,7 +13,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 
 /// <summary>Tests the versioned API's stream through a client generated from its .proto file.</summary>
 [Collection(TokensCollection.Name)]
-public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
+public sealed class ClientStreamTests(GuardedApis cluster) : IDisposable
 {
     readonly GrpcChannel _channel = GrpcChannel.ForAddress("http://" + cluster.Nodes[0].System.Address);
 
@@ -72,7 +72,7 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
     [InlineData(null, "writer", ErrorCode.None)]
     public async Task A_write_takes_a_writers_token_in_the_greeting_or_the_metadata(string? inGreeting, string? inMetadata, ErrorCode expected)
     {
-        using var stream = new Streams.StreamsClient(_channel).Open(cluster.Grpc(inMetadata));
+        using var stream = new Streams.StreamsClient(_channel).Open(cluster.GrpcAs(inMetadata));
         await GreetAsync(stream, new StreamGreeting { Token = cluster.TokenOf(inGreeting) ?? "" });
         var answer = await AskAsync(stream, new StreamMessage { KvRequest = new KvRequest { Put = new KvPut { Key = "stream" } } });
         Assert.Equal(expected, answer.Failure?.Code ?? ErrorCode.None); // an authorized caller may still be redirected to the leader inside the reply
@@ -81,7 +81,7 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
     [Fact]
     public async Task No_caller_is_treated_as_a_node()
     {
-        using var stream = new Streams.StreamsClient(_channel).Open(cluster.Grpc("operator"));
+        using var stream = new Streams.StreamsClient(_channel).Open(cluster.GrpcAs("operator"));
         var refused = await Assert.ThrowsAsync<RpcException>(
             () => GreetAsync(stream, new StreamGreeting { Address = cluster.Nodes[1].System.Address }));
         Assert.Equal(StatusCode.InvalidArgument, refused.StatusCode);
@@ -90,7 +90,7 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
     [Fact]
     public async Task A_client_that_dials_the_nodes_service_is_served_by_the_same_rules()
     {
-        using var stream = new Protocol.Links.Nodes.NodesClient(_channel).Open(cluster.Grpc(null));
+        using var stream = new Protocol.Links.Nodes.NodesClient(_channel).Open(cluster.GrpcAs(null));
         await stream.RequestStream.WriteAsync(new LinkFrame { Greeting = new LinkGreeting { Token = cluster.TokenOf("reader") } }, Soon);
         Assert.True(await stream.ResponseStream.MoveNext(Soon));
         Assert.Equal(2, (await AskThereAsync(new LinkMessage { Question = 1, GetRoutes = new GetRoutes() })).Routes.Nodes.Count);
@@ -110,9 +110,7 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
     public async Task Under_TLS_it_takes_a_certificate_of_the_clusters_authority()
     {
         using NodeCertificates ours = new(), others = new();
-        await using var secured = await InProcessCluster.StartAsync(
-            1,
-            configure: o => (o.DataDirectory, _) = (ActorClusterOptions.InMemory, ours.Give(o)));
+        await using var secured = await new ClusterBuilder().InMemory().Options(o => _ = ours.Give(o)).StartAsync();
         Assert.NotEmpty((await RoutesAsync(ours)).Partitions);
         foreach (var stranger in new[] { others, null })
         {

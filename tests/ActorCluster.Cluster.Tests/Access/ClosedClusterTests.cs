@@ -15,7 +15,7 @@ public sealed class ClosedClusterTests
     [Fact]
     public async Task The_secret_alone_closes_a_cluster_and_a_client_needs_only_a_token()
     {
-        await using var cluster = await SecretCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).Secret().StartAsync();
         await AssertClosedAsync(cluster, node: 0);
         var token = await (await cluster.ConnectAsync(TestSecret.Text)).Access.CreateAsync("shop", AccessRole.Writer);
         await (await cluster.ConnectAsync(token)).Kv.PutAsync("greeting", "hello"u8.ToArray(), Soon);
@@ -31,7 +31,7 @@ public sealed class ClosedClusterTests
     [Fact]
     public async Task A_member_must_use_TLS_even_if_it_knows_the_secret()
     {
-        await using var cluster = await SecretCluster.StartAsync(1, options => options.Tokens = true);
+        await using var cluster = await new ClusterBuilder().Secret().Options(options => options.Tokens = true).StartAsync();
         await using var links = new NodeLinks(new() { SecretFor = _ => TestSecret.Text, ConnectTimeout = WaitTimeout }, TimeProvider.System);
         links.IntroduceAs("127.0.0.1:1", "older");
 
@@ -44,16 +44,16 @@ public sealed class ClosedClusterTests
     [Fact]
     public async Task A_closed_cluster_opens_only_when_all_members_are_insecure()
     {
-        await using var cluster = await SecretCluster.StartAsync(3);
-        var error = await Assert.ThrowsAsync<ActorClusterOptionsException>(() => cluster.RestartAsync(0, options => options.ClusterSecret = null));
+        await using var cluster = await new ClusterBuilder(3).Secret().StartAsync();
+        var error = await Assert.ThrowsAsync<ActorClusterOptionsException>(() => RestartAsync(cluster, 0, options => options.ClusterSecret = null));
         Assert.Contains("the cluster is closed", error.Message, StringComparison.Ordinal);
 
-        await cluster.RestartAsync(0, options => options.Insecure = true);
-        await cluster.RestartAsync(1, options => options.Insecure = true);
+        await RestartAsync(cluster, 0, options => options.Insecure = true);
+        await RestartAsync(cluster, 1, options => options.Insecure = true);
         await AssertClosedAsync(cluster, node: 0);
         await cluster.Nodes[0].WarnsAsync("has no effect until all members have it");
 
-        await cluster.RestartAsync(2, options => options.Insecure = true);
+        await RestartAsync(cluster, 2, options => options.Insecure = true);
         await cluster.Nodes[0].WarnsAsync("serves every caller");
         await (await cluster.ConnectAsync(token: null, node: 0)).Kv.PutAsync("open", new byte[1], Soon);
     }
@@ -61,11 +61,11 @@ public sealed class ClosedClusterTests
     [Fact]
     public async Task The_secret_alone_does_not_lock_out_the_callers_of_an_open_cluster()
     {
-        await using var cluster = await SecretCluster.StartAsync(2, options => options.ClusterSecret = null);
-        var error = await Assert.ThrowsAsync<ActorClusterOptionsException>(() => cluster.RestartAsync(0));
+        await using var cluster = await new ClusterBuilder(2).StartAsync();
+        var error = await Assert.ThrowsAsync<ActorClusterOptionsException>(() => RestartAsync(cluster, 0));
         Assert.Contains("Add Insecure=true", error.Message, StringComparison.Ordinal);
 
-        await cluster.RestartAsync(0, options => options.Insecure = true);
+        await RestartAsync(cluster, 0, options => options.Insecure = true);
         var anonymous = await cluster.ConnectAsync(token: null, node: 0);
         await cluster.Nodes[0].WarnsAsync("anonymous callers in the last 5 minutes: 127.0.0.1");
         Assert.Equal(ErrorCode.UnknownCaller, (await Assert.ThrowsAsync<NotExecutedException>(
@@ -79,10 +79,10 @@ public sealed class ClosedClusterTests
     [Fact]
     public async Task A_new_node_with_the_secret_alone_does_not_join_an_open_cluster()
     {
-        await using var cluster = await SecretCluster.StartAsync(1, options => options.Insecure = true);
-        await (await cluster.AddAsync(options => options.ClusterSecret = null)).Joined.WaitAsync(WaitTimeout);
+        await using var cluster = await new ClusterBuilder().Secret().Node(0, node => node.Options(o => o.Insecure = true)).StartAsync();
+        await cluster.AddNodeAsync(node => node.Options(options => options.ClusterSecret = null));
 
-        var added = await cluster.AddAsync();
+        var added = await cluster.StartNodeAsync(2);
 
         await UntilAsync(() => added.Membership.JoinProblem?.Contains("the cluster is open", StringComparison.Ordinal) == true);
         Assert.False(added.Joined.IsCompleted);
@@ -91,7 +91,7 @@ public sealed class ClosedClusterTests
     [Fact]
     public async Task The_secret_is_rotated_under_load_without_a_failed_call()
     {
-        await using var cluster = await SecretCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).Secret().StartAsync();
         var before = await (await cluster.ConnectAsync(TestSecret.Text)).Access.CreateAsync("shop", AccessRole.Writer);
         var written = await WhileWritingAsync(await cluster.ConnectAsync(before), 0, async () =>
         {
@@ -109,22 +109,18 @@ public sealed class ClosedClusterTests
         async Task RestartAllWithAsync(params string[] secrets)
         {
             await File.WriteAllLinesAsync(cluster.SecretFile, secrets);
-            await cluster.RestartAllAsync();
+            for (var number = 0; number < 3; number++) await RestartAsync(cluster, number);
         }
     }
 
     [Fact]
     public async Task An_application_node_attaches_with_the_token_of_the_secret()
     {
-        await using var cluster = await SecretCluster.StartAsync(1);
+        await using var cluster = await new ClusterBuilder().Secret().StartAsync();
         var token = SecretTokens.WithAuthority(TestSecret.Text, AccessRole.Application);
         foreach (var credential in new Action<ActorClusterOptions>[] { o => o.ApplicationToken = token, o => o.ClusterSecret = cluster.SecretFile })
         {
-            var options = new ActorClusterOptions { Storage = false, Seeds = [cluster.Addresses[0]] };
-            credential(options);
-            await using var node = new ClusterNode(options, new());
-            await node.StartAsync();
-            await node.Joined.WaitAsync(WaitTimeout);
+            await using var node = await cluster.AddApplicationNodeAsync(application => application.DefaultTimeouts().Options(credential));
             Assert.True(node.ApplicationHealth!.IsReady);
         }
     }
@@ -136,16 +132,24 @@ public sealed class ClosedClusterTests
         var file = Path.Combine("/tmp", Path.GetRandomFileName());
         await File.WriteAllTextAsync(file, TestSecret.Text);
         File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.OtherRead);
-        await using var cluster = await SecretCluster.StartAsync(1, options => options.ClusterSecret = file);
+        await using var cluster = await new ClusterBuilder().Secret().Options(options => options.ClusterSecret = file).StartAsync();
         await cluster.Nodes[0].WarnsAsync("every user of its machine can read the cluster's secret");
 
         File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.GroupRead);
-        await cluster.RestartAsync(0, options => options.ClusterSecret = file);
+        await RestartAsync(cluster, 0, options => options.ClusterSecret = file);
         File.Delete(file);
         Assert.DoesNotContain(cluster.Nodes[0].Warnings, warning => warning.Contains("secret", StringComparison.Ordinal));
     }
 
-    static async Task AssertClosedAsync(SecretCluster cluster, int node) => Assert.Equal(
+    /// <summary>Stops a node if it runs, and starts it with the secret and the given changes.</summary>
+    static async Task RestartAsync(InProcessCluster cluster, int number, Action<ActorClusterOptions>? configure = null)
+    {
+        await cluster.Nodes[number].PrepareStopAsync();
+        var started = await cluster.RestartAsync(number, node => node.Secret().Options(configure));
+        await UntilAsync(() => started.Membership.Current.Find(started.Uid)?.Node.Incarnation == started.Membership.Incarnation);
+    }
+
+    static async Task AssertClosedAsync(InProcessCluster cluster, int node) => Assert.Equal(
         ErrorCode.UnknownCaller, (await Assert.ThrowsAsync<NotExecutedException>(() => cluster.ConnectAsync(token: null, node))).Code);
 
     /// <summary>Writes one key after another during the steps, and returns the number of the next key. A failed call fails the test.</summary>

@@ -4,7 +4,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 
 /// <summary>Dead letters hold arguments and stack traces, so only operators may read or change them.</summary>
 [Collection(TokensCollection.Name)]
-public sealed class DeadLetterAccessTests(TokensCluster cluster)
+public sealed class DeadLetterAccessTests(GuardedApis cluster)
 {
     const string Id = "0123456789abcdef0123456789abcdef";
 
@@ -13,7 +13,7 @@ public sealed class DeadLetterAccessTests(TokensCluster cluster)
     [InlineData("writer")]
     public async Task Other_roles_get_only_the_summary(string role)
     {
-        await using var client = await cluster.ConnectAsync(0, role);
+        await using var client = await cluster.ConnectAsync(role, node: 0);
         var letters = client.DeadLetters;
         Func<Task>[] calls = [() => letters.ListAsync(), () => letters.GetAsync(Id), () => letters.RetryAsync(Id), () => letters.DiscardAsync(Id)];
         foreach (var call in calls) Assert.Equal(ErrorCode.Refused, (await Assert.ThrowsAnyAsync<RequestFailedException>(call)).Error);
@@ -23,7 +23,7 @@ public sealed class DeadLetterAccessTests(TokensCluster cluster)
     [Fact]
     public async Task An_operators_retries_and_discards_are_audited()
     {
-        await using var client = await cluster.ConnectAsync(0, "operator");
+        await using var client = await cluster.ConnectAsync("operator", node: 0);
         Assert.Null(await client.DeadLetters.GetAsync(Id));
         Assert.False(await client.DeadLetters.RetryAsync(Id));
         Assert.False(await client.DeadLetters.DiscardAsync(Id));

@@ -31,9 +31,9 @@ public sealed class DerivedTlsTests
     {
         using var seed = new TcpListener(IPAddress.Loopback, 0);
         seed.Start();
-        await using var cluster = await SecretCluster.StartAsync(0);
-        await cluster.AddAsync(options =>
-            (options.Seeds, options.Expect, options.Tokens, options.Insecure) = ([seed.LocalEndpoint.ToString()!], 2, !isInsecure, isInsecure));
+        await using var cluster = new InProcessCluster(new ClusterBuilder().Secret().Options(options =>
+            (options.Seeds, options.Expect, options.Tokens, options.Insecure) = ([seed.LocalEndpoint.ToString()!], 2, !isInsecure, isInsecure)));
+        await cluster.StartNodeAsync(0);
 
         var received = new List<string>();
         for (var i = 0; i < 6; i++)
@@ -100,7 +100,7 @@ public sealed class DerivedTlsTests
     [Fact]
     public async Task A_node_with_another_secret_stays_out_and_its_error_names_the_secret()
     {
-        await using var cluster = await SecretCluster.StartAsync(1);
+        await using var cluster = await new ClusterBuilder().Secret().StartAsync();
         var tls = DerivedTls.Of(new() { Name = "n2" }, [OtherSecret]).ForCalls(TimeProvider.System);
         await using var stranger = new NodeLinks(new() { Tls = tls, ConnectTimeout = WaitTimeout }, TimeProvider.System);
         stranger.IntroduceAs("127.0.0.1:1", "n2");
@@ -113,7 +113,7 @@ public sealed class DerivedTlsTests
     [Fact]
     public async Task A_certificate_with_a_members_name_but_another_signer_is_no_operator()
     {
-        await using var cluster = await SecretCluster.StartAsync(1);
+        await using var cluster = await new ClusterBuilder().Secret().StartAsync();
         using var genuine = new SecretAuthority(TestSecret.Text).Sign("operator", []);
         using var imitation = Imitate(genuine);
 
@@ -125,7 +125,8 @@ public sealed class DerivedTlsTests
     [Fact]
     public async Task HttpTls_works_with_the_derived_certificate()
     {
-        await using var cluster = await SecretCluster.StartAsync(1, options => (options.DynamoDb, options.HttpTls) = ("127.0.0.1:0", HttpTls.On));
+        await using var cluster = await new ClusterBuilder().Secret()
+            .Options(options => (options.DynamoDb, options.HttpTls) = ("127.0.0.1:0", HttpTls.On)).StartAsync();
         using var handler = new SocketsHttpHandler();
         handler.SslOptions.CertificateChainPolicy = new()
         {

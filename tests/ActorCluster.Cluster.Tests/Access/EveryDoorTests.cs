@@ -17,7 +17,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 /// new one is expected to reject readers unless it counts as a read or is listed here.
 /// </summary>
 [Collection(TokensCollection.Name)]
-public sealed partial class EveryDoorTests(TokensCluster cluster)
+public sealed partial class EveryDoorTests(GuardedApis cluster)
 {
     /// <summary>The anonymous routes: health checks, and what the dashboard needs before sign-in.</summary>
     static readonly HashSet<string> ForAnybody =
@@ -112,7 +112,7 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
             var bytes = Marshallers.Create(static (byte[] message) => message, static message => message);
             var type = method.IsServerStreaming ? MethodType.ServerStreaming : MethodType.Unary;
             using var call = calls.AsyncServerStreamingCall(
-                new Method<byte[], byte[]>(type, method.Service.FullName, method.Name, bytes, bytes), null, cluster.Grpc(token), []);
+                new Method<byte[], byte[]>(type, method.Service.FullName, method.Name, bytes, bytes), null, cluster.GrpcAs(token), []);
             try
             {
                 await call.ResponseStream.MoveNext(default);
@@ -128,7 +128,7 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
     [Fact]
     public async Task Only_an_operator_erases_an_identity_or_clears_a_topic()
     {
-        await using var writer = await cluster.ConnectAsync(0, "writer");
+        await using var writer = await cluster.ConnectAsync("writer", node: 0);
         var erase = await Assert.ThrowsAnyAsync<Exception>(() => writer.Repair.EraseAsync(new() { Identity = "a", Kinds = { "topic" } }));
         var clear = await Assert.ThrowsAnyAsync<Exception>(() => new TopicOperations(writer).ClearAsync("news"));
         Assert.All([erase, clear], rejection => Assert.Contains("operator", rejection.Message, StringComparison.OrdinalIgnoreCase));

@@ -11,7 +11,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 
 /// <summary>Through every API, a prefix-limited token can use leases on its own keys, but not a lease that may hold other keys.</summary>
 [Collection(TokensCollection.Name)]
-public sealed class LeaseDoorsTests(TokensCluster cluster)
+public sealed class LeaseDoorsTests(GuardedApis cluster)
 {
     static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
@@ -63,7 +63,7 @@ public sealed class LeaseDoorsTests(TokensCluster cluster)
     {
         var wide = await BeginAsync("lg");
         using var channel = GrpcChannel.ForAddress("http://" + cluster.Nodes[1].System.Address);
-        var (keys, me) = (new Keys.KeysClient(channel), cluster.Grpc("lg"));
+        var (keys, me) = (new Keys.KeysClient(channel), cluster.GrpcAs("lg"));
         var id = (await keys.GrantLeaseAsync(new() { TtlMs = 3_600_000, Prefix = "lg/" }, me)).Id;
         await keys.PutAsync(new() { Key = "lg/1", Lease = id }, me);
         await keys.PutAsync(new() { Key = "lg/2" }, me);
@@ -91,9 +91,9 @@ public sealed class LeaseDoorsTests(TokensCluster cluster)
     public async Task With_the_client()
     {
         var wide = await BeginAsync("lc");
-        await using var client = await cluster.ConnectAsync(0, "lc");
-        await using var reader = await cluster.ConnectAsync(1, "reader");
-        await using var writer = await cluster.ConnectAsync(1, "writer");
+        await using var client = await cluster.ConnectAsync("lc", node: 0);
+        await using var reader = await cluster.ConnectAsync("reader", node: 1);
+        await using var writer = await cluster.ConnectAsync("writer", node: 1);
         var leases = client.Kv.Leases;
         await using var held = await leases.HoldAsync(Hour, "lc/");
         await client.Kv.WriteAsync(new("lc/1", default) { Lease = held.Id });
@@ -119,9 +119,9 @@ public sealed class LeaseDoorsTests(TokensCluster cluster)
     /// <returns>The ID of a lease that may hold any key.</returns>
     async Task<string> BeginAsync(string name)
     {
-        await using var me = await cluster.ConnectAsync(0, "operator");
+        await using var me = await cluster.ConnectAsync("operator", node: 0);
         var wide = (await me.Kv.Leases.GrantAsync(Hour)).Id;
-        await cluster.CreateAsync(me, name, AccessRole.Writer, new AccessLimits { Keys = { name + "/", wide[..1] } });
+        await cluster.CreateTokenAsync(name, AccessRole.Writer, new AccessLimits { Keys = { name + "/", wide[..1] } });
         return wide;
     }
 }

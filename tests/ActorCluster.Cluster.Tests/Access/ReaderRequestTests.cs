@@ -78,17 +78,17 @@ public abstract class ReaderRequestTests(Tills tills)
     public async Task The_same_holds_over_HTTP_and_gRPC(string method)
     {
         var body = $$"""{"manner":"call","target":"{{method}}"}""";
-        using var http = tills.Cluster.Http(0, "reader");
-        using var channel = GrpcChannel.ForAddress($"http://{tills.Cluster.Nodes[1].System.Address}");
+        using var http = tills.Http(0, "reader");
+        using var channel = GrpcChannel.ForAddress($"http://{tills.Nodes[1].System.Address}");
         var grains = new Protocol.V1.Grains.GrainsClient(channel);
         var call = new CallGrainRequest { Kind = "till", Identity = "first", Method = method, Json = body };
 
         Assert.Contains(Reason, (await http.CallAsync($"POST /v1/grains/till/first/{method}", body)).Body, StringComparison.Ordinal);
-        var failure = await Assert.ThrowsAsync<RpcException>(async () => await grains.CallAsync(call, tills.Cluster.Grpc("reader")));
+        var failure = await Assert.ThrowsAsync<RpcException>(async () => await grains.CallAsync(call, tills.GrpcAs("reader")));
         Assert.Contains(Reason, failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, await tills.Reader.Till(method).Count());
 
-        await grains.CallAsync(call, tills.Cluster.Grpc("writer"));
+        await grains.CallAsync(call, tills.GrpcAs("writer"));
         Assert.Equal(1, await tills.Reader.Till(method).Count());
     }
 

@@ -6,17 +6,17 @@ using ActorCluster.Protocol.Access;
 namespace ActorCluster.Cluster.Tests.Access;
 
 [Collection(TokensCollection.Name)]
-public sealed class StreamAccessTests(TokensCluster cluster)
+public sealed class StreamAccessTests(GuardedApis cluster)
 {
     [Fact]
     public async Task Streams_and_one_way_calls_need_the_rights_of_their_methods()
     {
-        await using var me = await cluster.ConnectAsync(0, "operator");
-        await cluster.CreateAsync(me, "pipes", AccessRole.Writer, new AccessLimits { Kinds = { "pipe-string" } });
-        await using var reader = await cluster.ConnectAsync(0, "reader");
+        await using var me = await cluster.ConnectAsync("operator", node: 0);
+        await cluster.CreateTokenAsync("pipes", AccessRole.Writer, new AccessLimits { Kinds = { "pipe-string" } });
+        await using var reader = await cluster.ConnectAsync("reader", node: 0);
         Assert.Equal(3, await reader.Pipe<int>("a").Repeat(1, 3).CountAsync());
         await AssertRefusedAsync(reader.Pipe<int>("a").Read("ann"));
-        await using (var limited = await cluster.ConnectAsync(0, "pipes"))
+        await using (var limited = await cluster.ConnectAsync("pipes", node: 0))
         {
             await AssertRefusedAsync(limited.Pipe<int>("a").Repeat(1, 3));
             await limited.Pipe<int>("a").Write(1);

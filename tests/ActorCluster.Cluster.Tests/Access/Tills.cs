@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
@@ -143,47 +144,34 @@ public sealed class TillWorkerGrain : InMemoryGrain, ITillWorker
 }
 
 /// <summary>A cluster with tokens whose grains try to write from read-only methods.</summary>
-public abstract class Tills(bool usesApplicationNode) : IAsyncLifetime
+public abstract class Tills : GuardedApis
 {
     public const string Table = "tills";
 
+    readonly bool _usesApplicationNode;
     ClusterNode? _application;
 
-    public TokensCluster Cluster { get; private set; } = null!;
+    Tills(bool usesApplicationNode) => (_usesApplicationNode, Builder) = (usesApplicationNode, Builder.Kinds(usesApplicationNode ? null : AddKinds));
 
-    public Client.ActorClusterClient Reader { get; private set; } = null!;
+    public ActorClusterClient Reader { get; private set; } = null!;
 
-    public Client.ActorClusterClient Writer { get; private set; } = null!;
+    public ActorClusterClient Writer { get; private set; } = null!;
 
-    public ClusterNode[] Hosts => _application is null ? [.. Cluster.Nodes] : [.. Cluster.Nodes, _application];
+    public ClusterNode[] Hosts => _application is null ? [.. Nodes] : [.. Nodes, _application];
 
     /// <summary>Gets the failure, or null, of the write at the end of each stream.</summary>
     public ConcurrentDictionary<string, Exception?> Cleanups { get; } = new(StringComparer.Ordinal);
 
-    public async Task InitializeAsync()
+    protected override async Task PrepareAsync()
     {
-        Cluster = new TokensCluster { Kinds = usesApplicationNode ? _ => { } : AddKinds };
-        await Cluster.InitializeAsync();
-        (Reader, Writer) = (await Cluster.ConnectAsync(0, "reader"), await Cluster.ConnectAsync(1, "writer"));
+        await base.PrepareAsync();
+        (Reader, Writer) = (await ConnectAsync("reader", node: 0), await ConnectAsync("writer", node: 1));
         await Writer.Tables.CreateAsync<TillRow>(Table, row => row.Id);
-        if (!usesApplicationNode) return;
+        if (!_usesApplicationNode) return;
 
-        await using var admin = await Cluster.ConnectAsync(0, "operator");
-        var options = new ActorClusterOptions { Storage = false, Name = "app", Seeds = [Cluster.Nodes[0].System.Address], Application = "tills" };
-        (options.RequestTimeout, options.ApplicationToken) = (WaitTimeout, await admin.Access.CreateAsync("app", AccessRole.Application));
-        var kinds = new GrainKinds();
-        AddKinds(kinds);
-        _application = new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds });
-        await _application.StartAsync();
-        await _application.Joined.WaitAsync(WaitTimeout);
-    }
-
-    public async Task DisposeAsync()
-    {
-        await Reader.DisposeAsync();
-        await Writer.DisposeAsync();
-        if (_application is not null) await _application.DisposeAsync();
-        await Cluster.DisposeAsync();
+        var token = await CreateTokenAsync("app", AccessRole.Application);
+        _application = await AddApplicationNodeAsync(node => node.Kinds(AddKinds).RequestTimeout(WaitTimeout).DefaultShutdown()
+            .Options(options => (options.Name, options.Application, options.ApplicationToken) = ("app", "tills", token)));
     }
 
     void AddKinds(GrainKinds kinds) => kinds.Add("till", () => new TillGrain(this)).Add<TillWorkerGrain>("tillworker");

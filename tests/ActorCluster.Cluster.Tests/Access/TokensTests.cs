@@ -23,7 +23,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 
 /// <summary>With tokens enabled, every API admits only authorized callers.</summary>
 [Collection(TokensCollection.Name)]
-public sealed class TokensTests(TokensCluster cluster)
+public sealed class TokensTests(GuardedApis cluster)
 {
     const string Table = """{"TableName":"music","AttributeDefinitions":[{"AttributeName":"a","AttributeType":"S"}],"KeySchema":["""
         + """{"AttributeName":"a","KeyType":"HASH"}],"BillingMode":"PAY_PER_REQUEST"}""";
@@ -79,23 +79,23 @@ public sealed class TokensTests(TokensCluster cluster)
         using var channel = GrpcChannel.ForAddress("http://" + cluster.Nodes[0].System.Address);
         var (keys, grains) = (new Keys.KeysClient(channel), new V1Grains.GrainsClient(channel));
         var (put, add) = (new PutKeyRequest { Key = "grpc" }, new CallGrainRequest { Kind = "board", Identity = "grpc", Method = "CounterAdd" });
-        Assert.Equal(StatusCode.Unauthenticated, await EndAsync(keys.PutAsync(put, cluster.Grpc(null))));
-        Assert.Equal(StatusCode.PermissionDenied, await EndAsync(keys.PutAsync(put, cluster.Grpc("reader"))));
-        Assert.Equal(StatusCode.OK, await EndAsync(keys.PutAsync(put, cluster.Grpc("writer"))));
-        Assert.Equal(StatusCode.OK, await EndAsync(keys.GetAsync(new GetKeyRequest { Key = "grpc" }, cluster.Grpc("reader"))));
-        Assert.Equal(StatusCode.PermissionDenied, await EndAsync(grains.CallAsync(add, cluster.Grpc("reader"))));
+        Assert.Equal(StatusCode.Unauthenticated, await EndAsync(keys.PutAsync(put, cluster.GrpcAs(null))));
+        Assert.Equal(StatusCode.PermissionDenied, await EndAsync(keys.PutAsync(put, cluster.GrpcAs("reader"))));
+        Assert.Equal(StatusCode.OK, await EndAsync(keys.PutAsync(put, cluster.GrpcAs("writer"))));
+        Assert.Equal(StatusCode.OK, await EndAsync(keys.GetAsync(new GetKeyRequest { Key = "grpc" }, cluster.GrpcAs("reader"))));
+        Assert.Equal(StatusCode.PermissionDenied, await EndAsync(grains.CallAsync(add, cluster.GrpcAs("reader"))));
         add.Method = "CounterGet";
-        Assert.Equal(StatusCode.OK, await EndAsync(grains.CallAsync(add, cluster.Grpc("reader"))));
-        Assert.Equal(StatusCode.OK, await EndAsync(new Health.HealthClient(channel).CheckAsync(new HealthCheckRequest(), cluster.Grpc(null))));
+        Assert.Equal(StatusCode.OK, await EndAsync(grains.CallAsync(add, cluster.GrpcAs("reader"))));
+        Assert.Equal(StatusCode.OK, await EndAsync(new Health.HealthClient(channel).CheckAsync(new HealthCheckRequest(), cluster.GrpcAs(null))));
 
         var admin = new Protocol.V1.Cluster.ClusterClient(channel);
-        var (split, me) = (new ChangePartitionRequest { Partition = 1, Split = true }, cluster.Grpc("operator"));
-        Assert.Equal(StatusCode.PermissionDenied, await EndAsync(admin.ChangePartitionAsync(split, cluster.Grpc("writer"))));
+        var (split, me) = (new ChangePartitionRequest { Partition = 1, Split = true }, cluster.GrpcAs("operator"));
+        Assert.Equal(StatusCode.PermissionDenied, await EndAsync(admin.ChangePartitionAsync(split, cluster.GrpcAs("writer"))));
         Assert.Equal(StatusCode.InvalidArgument, await EndAsync(admin.ChangePartitionAsync(new(), me)));
         Assert.Equal(StatusCode.NotFound, await EndAsync(admin.DrainMemberAsync(new() { Member = "n9" }, me)));
         Assert.Equal(StatusCode.NotFound, await EndAsync(admin.RemoveMemberAsync(new() { Member = "n9", Reason = "lost" }, me)));
         Assert.Equal(StatusCode.OK, await EndAsync(admin.ChangePartitionAsync(split, me)));
-        await InProcessCluster.KnowsAsync(cluster.Nodes[0], known => known.Partitions!.Partitions.Count(p => p.CarriedBy == 0) == 5);
+        await cluster.Nodes[0].KnowsAsync(known => known.Partitions!.Partitions.Count(p => p.CarriedBy == 0) == 5);
 
         static async Task<StatusCode> EndAsync<T>(AsyncUnaryCall<T> call)
         {
@@ -107,9 +107,9 @@ public sealed class TokensTests(TokensCluster cluster)
     [Fact]
     public async Task A_NET_client_has_the_permissions_of_its_token()
     {
-        Assert.Equal(ErrorCode.UnknownCaller, (await Assert.ThrowsAsync<NotExecutedException>(() => cluster.ConnectAsync(0, null))).Code);
-        await using var reader = await cluster.ConnectAsync(0, "reader");
-        await using var writer = await cluster.ConnectAsync(1, "writer");
+        Assert.Equal(ErrorCode.UnknownCaller, (await Assert.ThrowsAsync<NotExecutedException>(() => cluster.ConnectAsync(node: 0))).Code);
+        await using var reader = await cluster.ConnectAsync("reader", node: 0);
+        await using var writer = await cluster.ConnectAsync("writer", node: 1);
         await writer.Kv.PutAsync("net", Encoding.UTF8.GetBytes("v"));
         Assert.NotNull(await reader.Kv.GetAsync("net"));
         await RefusedAsync(() => reader.Kv.PutAsync("net", default));
@@ -133,9 +133,9 @@ public sealed class TokensTests(TokensCluster cluster)
     [Fact]
     public async Task Actors_take_messages_of_writers_and_the_admin_actor_of_operators()
     {
-        await using var reader = await cluster.ConnectAsync(0, "reader");
-        await using var writer = await cluster.ConnectAsync(0, "writer");
-        await using var me = await cluster.ConnectAsync(0, "operator");
+        await using var reader = await cluster.ConnectAsync("reader", node: 0);
+        await using var writer = await cluster.ConnectAsync("writer", node: 0);
+        await using var me = await cluster.ConnectAsync("operator", node: 0);
         var node = cluster.Nodes[0];
         node.System.Root.SpawnNamed(Props.FromFunc(context =>
         {
@@ -162,15 +162,15 @@ public sealed class TokensTests(TokensCluster cluster)
     [Fact]
     public async Task A_revoked_token_is_rejected_on_all_nodes_and_endpoints()
     {
-        await using var me = await cluster.ConnectAsync(0, "operator");
-        await cluster.CreateAsync(me, "gone", AccessRole.Writer);
-        await using var client = await cluster.ConnectAsync(1, "gone");
+        await using var me = await cluster.ConnectAsync("operator", node: 0);
+        await cluster.CreateTokenAsync("gone", AccessRole.Writer);
+        await using var client = await cluster.ConnectAsync("gone", node: 1);
         using var http = cluster.Http(1, "gone");
         using var watch = await http.GetAsync("/v1/kv/?prefix=&watch", HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal(HttpStatusCode.OK, watch.StatusCode);
         await client.Kv.PutAsync("gone", default);
         using var channel = GrpcChannel.ForAddress("http://" + cluster.Nodes[1].System.Address);
-        using var stream = new Keys.KeysClient(channel).Watch(new WatchKeysRequest(), cluster.Grpc("gone"));
+        using var stream = new Keys.KeysClient(channel).Watch(new WatchKeysRequest(), cluster.GrpcAs("gone"));
         Assert.True(await stream.ResponseStream.MoveNext(Soon));
         using var page = await http.GetAsync("/dashboard/stream", HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
@@ -198,9 +198,9 @@ public sealed class TokensTests(TokensCluster cluster)
     [Fact]
     public async Task A_token_for_a_prefix_watches_a_single_key_in_it()
     {
-        await using var me = await cluster.ConnectAsync(0, "operator");
-        await cluster.CreateAsync(me, "orders", AccessRole.Reader, new AccessLimits { Keys = { "orders/" } });
-        await using var client = await cluster.ConnectAsync(0, "orders");
+        await using var me = await cluster.ConnectAsync("operator", node: 0);
+        await cluster.CreateTokenAsync("orders", AccessRole.Reader, new AccessLimits { Keys = { "orders/" } });
+        await using var client = await cluster.ConnectAsync("orders", node: 0);
 
         var first = client.Kv.WatchKey("orders/1").FirstAsync(Soon).AsTask();
         while (!first.IsCompleted) await me.Kv.PutAsync("orders/1", default);
@@ -234,7 +234,7 @@ public sealed class TokensTests(TokensCluster cluster)
     {
         using var stranger = new TcpListener(IPAddress.Loopback, 0);
         stranger.Start();
-        await using var reader = await cluster.ConnectAsync(0, "reader");
+        await using var reader = await cluster.ConnectAsync("reader", node: 0);
         var question = new Proto.MessageEnvelope(new GetMembers(), PID.FromAddress(stranger.LocalEndpoint.ToString()!, "anybody"));
         reader.System.Root.Send(PID.FromAddress(cluster.Nodes[0].System.Address, "admin"), question);
         using var caller = await stranger.AcceptTcpClientAsync(Soon);

@@ -14,9 +14,7 @@ public sealed class TokensWithTlsTests
         using var certificates = new NodeCertificates();
         var folder = Directory.CreateTempSubdirectory("actorcluster-clients-");
         TlsFiles? ofNode = null;
-        await using var cluster = await InProcessCluster.StartAsync(
-            1,
-            configure: o => (o.DataDirectory, o.Tokens, ofNode) = (ActorClusterOptions.InMemory, true, certificates.Give(o)));
+        await using var cluster = await new ClusterBuilder().InMemory().Options(o => (o.Tokens, ofNode) = (true, certificates.Give(o))).StartAsync();
         using var signed = certificates.Authority.SignForClientsOnly("app");
         var ofClient = certificates.Authority.Write(Path.Combine(folder.FullName, "app"), signed);
 

@@ -11,7 +11,7 @@ namespace ActorCluster.Cluster.Tests.Access;
 
 /// <summary>A token that is limited to kinds reaches no other kind through a topic.</summary>
 [Collection(TokensCollection.Name)]
-public sealed class TopicAccessTests(TokensCluster cluster)
+public sealed class TopicAccessTests(GuardedApis cluster)
 {
     static readonly GrainRef Other = new() { Kind = "counter", Identity = "outside" };
 
@@ -32,7 +32,7 @@ public sealed class TopicAccessTests(TokensCluster cluster)
     public async Task A_request_beyond_the_limits_is_rejected_by_every_API(string name)
     {
         var (token, request) = (await CreateTokenAsync($"topic-{name}"), Requests[name]);
-        await using var client = await cluster.ConnectAsync(0, token);
+        await using var client = await cluster.ConnectAsync(token, node: 0);
         await AssertRefusedAsync(() => request is TopicPublish
             ? client.Grains.CallAsync<TopicPublished>("topic", name, request)
             : client.Grains.CallAsync<TopicSubscribers>("topic", name, request));
@@ -48,14 +48,14 @@ public sealed class TopicAccessTests(TokensCluster cluster)
         var call = new Protocol.V1.CallGrainRequest { Kind = "topic", Identity = name, Method = request.Descriptor.Name };
         call.Protobuf = request.ToByteString();
         var grains = new Protocol.V1.Grains.GrainsClient(channel);
-        var error = await Assert.ThrowsAsync<RpcException>(() => grains.CallAsync(call, cluster.Grpc(token)).ResponseAsync);
+        var error = await Assert.ThrowsAsync<RpcException>(() => grains.CallAsync(call, cluster.GrpcAs(token)).ResponseAsync);
         Assert.Equal(StatusCode.PermissionDenied, error.StatusCode);
     }
 
     [Fact]
     public async Task A_transaction_has_the_same_limits()
     {
-        await using var client = await cluster.ConnectAsync(0, await CreateTokenAsync("topic-transaction"));
+        await using var client = await cluster.ConnectAsync(await CreateTokenAsync("topic-transaction"), node: 0);
         await AssertRefusedAsync(() => client.RunTransactionAsync(() => client.SubscribeAsync("joined", Other.Kind, Other.Identity)));
     }
 
@@ -66,7 +66,7 @@ public sealed class TopicAccessTests(TokensCluster cluster)
         using var http = cluster.Http(0, token);
         using var body = new StringContent("""{"grain":{"kind":"board","identity":"subscriber"}}""");
         (await http.PostAsync("/v1/grains/topic/own/TopicSubscribe", body)).EnsureSuccessStatusCode();
-        await using var client = await cluster.ConnectAsync(0, token);
+        await using var client = await cluster.ConnectAsync(token, node: 0);
         await client.PublishAsync("own", new CounterAdd { Amount = 3 });
         await UntilAsync(async () => (await client.Grains.CallAsync<CounterValue>("board", "subscriber", new CounterGet())).Value == 3);
         Assert.Equal(0u, (await client.UnsubscribeAsync("own", "board", "subscriber")).Count);
@@ -75,9 +75,9 @@ public sealed class TopicAccessTests(TokensCluster cluster)
     [Fact]
     public async Task A_writer_publishes_to_a_keyed_topic_and_only_an_operator_manages_it()
     {
-        await using var me = await cluster.ConnectAsync(0, "operator");
-        await cluster.CreateAsync(me, "topic-keyed", AccessRole.Writer);
-        await using var writer = await cluster.ConnectAsync(0, "topic-keyed");
+        await using var me = await cluster.ConnectAsync("operator", node: 0);
+        await cluster.CreateTokenAsync("topic-keyed", AccessRole.Writer);
+        await using var writer = await cluster.ConnectAsync("topic-keyed", node: 0);
         var topic = new KeyedTopic("keyed") { Shards = 1 };
         await writer.PublishAsync(topic, "a", new CounterAdd { Amount = 3 });
         Assert.Equal(3, (await writer.ReadTopicAsync<CounterAdd>(topic, "a", from: 1, Soon).FirstAsync()).Value.Amount);
@@ -98,8 +98,7 @@ public sealed class TopicAccessTests(TokensCluster cluster)
 
     async Task<string> CreateTokenAsync(string name)
     {
-        await using var me = await cluster.ConnectAsync(0, "operator");
-        await cluster.CreateAsync(me, name, AccessRole.Writer, new AccessLimits { Kinds = { "topic", "board" } });
+        await cluster.CreateTokenAsync(name, AccessRole.Writer, new AccessLimits { Kinds = { "topic", "board" } });
         return name;
     }
 }

@@ -7,15 +7,14 @@ namespace ActorCluster.Cluster.Tests.Access;
 
 /// <summary>A transaction gives a token no right that its calls would not have on their own.</summary>
 [Collection(TokensCollection.Name)]
-public sealed class TransactionAccessTests(TokensCluster cluster)
+public sealed class TransactionAccessTests(GuardedApis cluster)
 {
     [Fact]
     public async Task Each_call_of_a_transaction_is_authorized()
     {
-        await using var me = await cluster.ConnectAsync(0, "operator");
-        await cluster.CreateAsync(me, "transacts", AccessRole.Writer, new AccessLimits { Kinds = { "board" } });
-        await using var limited = await cluster.ConnectAsync(0, "transacts");
-        await using var reader = await cluster.ConnectAsync(0, "reader");
+        await cluster.CreateTokenAsync("transacts", AccessRole.Writer, new AccessLimits { Kinds = { "board" } });
+        await using var limited = await cluster.ConnectAsync("transacts", node: 0);
+        await using var reader = await cluster.ConnectAsync("reader", node: 0);
 
         await AddAsync(limited, "board");
         Assert.Equal(ErrorCode.Refused, (await Assert.ThrowsAsync<NotExecutedException>(() => AddAsync(limited, "counter"))).Code);

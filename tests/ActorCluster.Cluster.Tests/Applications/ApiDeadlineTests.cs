@@ -2,8 +2,6 @@ using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.V1;
 using Grpc.Net.Client;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Service = ActorCluster.Protocol.V1;
 
 namespace ActorCluster.Cluster.Tests.Applications;
@@ -29,23 +27,10 @@ public sealed class ApiDeadlineTests
     [InlineData(true)]
     public async Task A_call_states_its_deadline(bool isOnApplicationNode)
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var (listen, http) = (Ports.TakeAddress(), Ports.TakeAddress());
-        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddActorCluster(
-            o =>
-            {
-                (o.Name, o.Listen, o.Http, o.Expect) = ("api", listen, http, 1);
-                (o.Seeds, o.DataDirectory) = ([cluster.Storage.Addresses[0]], cluster.Storage.DataDirectory(1));
-            },
-            kinds =>
-            {
-                if (!isOnApplicationNode) AddKind(kinds);
-            });
-        using var host = builder.Build();
-        await host.StartAsync();
-        await host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(WaitTimeout);
-        if (isOnApplicationNode) await cluster.AddAsync(kinds: AddKind);
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        await cluster.AddNodeAsync(node => node.DefaultTimeouts().Http().Kinds(isOnApplicationNode ? null : AddKind));
+        var (listen, http) = (cluster.Addresses[1], cluster.HttpAddress(1));
+        if (isOnApplicationNode) await cluster.AddShopAsync(kinds: AddKind);
 
         using var client = new HttpClient { DefaultRequestHeaders = { { "X-Deadline-Ms", $"{DeadlineMs}" } } };
         using var response = await UntilAsync(
@@ -56,7 +41,6 @@ public sealed class ApiDeadlineTests
         var call = new CallGrainRequest { Kind = "stopwatch", Identity = "a", Method = "AwaitedMs" };
         var reply = await new Service.Grains.GrainsClient(channel).CallAsync(call, deadline: DateTime.UtcNow.AddMilliseconds(DeadlineMs));
         Assert.InRange(int.Parse(reply.Json, CultureInfo.InvariantCulture), 1, DeadlineMs + 1_000);
-        await host.StopAsync();
 
         static void AddKind(GrainKinds kinds) => kinds.Add<StopwatchGrain>("stopwatch");
     }

@@ -74,8 +74,8 @@ public sealed class BuildTests
     [InlineData("signalr")]
     public async Task AnApplicationsKindReplacesABuiltInOne(string kind)
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var node = await cluster.AddAsync(kinds: kinds => kinds.Add<TallyGrain>(kind));
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var node = await cluster.AddShopAsync(kinds: kinds => kinds.Add<TallyGrain>(kind));
         var client = await cluster.ConnectAsync();
         Assert.Equal(1, await node.Grains.GetGrain<ITally>("t", kind).Add());
         Assert.Equal(2, await client.GetGrain<ITally>("t", kind).Add());

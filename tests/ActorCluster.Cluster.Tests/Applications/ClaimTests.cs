@@ -12,29 +12,29 @@ public sealed class ClaimTests
     [InlineData(true)]
     public async Task AStrayNodeIsRejected_AlsoWhileTheOwnerHasNoNode(bool strayClaimsToo)
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var owner = await cluster.AddAsync();
-        await UntilAsync(() => cluster.Catalog.Recorded.Count == 1);
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var owner = await cluster.AddShopAsync();
+        await UntilAsync(() => cluster.Catalog().Recorded.Count == 1);
         await owner.StopAsync();
 
-        var stray = await cluster.BeginAsync(options => (options.Application, options.ClaimsKinds) = (Stray, strayClaimsToo));
+        var stray = await cluster.StartShopAsync(options => (options.Application, options.ClaimsKinds) = (Stray, strayClaimsToo));
         await UntilAsync(() => Warns(stray, "the application 'shop' has claimed the kind 'bulletin'"));
-        Assert.Equal([SplitCluster.Application], cluster.Catalog.Builds.Select(build => build.Manifest.Name));
+        Assert.Equal([ShopApplication.Name], cluster.Catalog().Builds.Select(build => build.Manifest.Name));
 
-        await (await cluster.ConnectAsync()).Admin.RemoveApplicationAsync(SplitCluster.Application);
+        await (await cluster.ConnectAsync()).Admin.RemoveApplicationAsync(ShopApplication.Name);
         await stray.Joined.WaitAsync(WaitTimeout);
     }
 
     [Fact]
     public async Task AnUnclaimedKindCausesAWarning_AndAClaimEndsTheStrayNode()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var storage = cluster.Storage.Nodes[0];
-        var stray = await cluster.AddAsync(options => (options.Application, options.ClaimsKinds) = (Stray, false), AddTally);
-        await cluster.AddAsync(options => options.ClaimsKinds = false, AddTally);
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var storage = cluster.Nodes[0];
+        var stray = await cluster.AddShopAsync(options => (options.Application, options.ClaimsKinds) = (Stray, false), AddTally);
+        await cluster.AddShopAsync(options => options.ClaimsKinds = false, AddTally);
         await UntilAsync(() => Warns(storage, "'tally' (shop, shop-staging)"));
 
-        var owner = await cluster.AddAsync(kinds: AddTally);
+        var owner = await cluster.AddShopAsync(kinds: AddTally);
         await UntilAsync(() => Warns(stray, "has claimed the kind 'tally'") && !Warns(storage, "'tally'"));
         await Task.WhenAll(Enumerable.Range(0, 20).Select(number => owner.Grains.Tally($"t{number}").Add()));
         Assert.Equal(0, stray.Runtime.Activations);
@@ -43,11 +43,11 @@ public sealed class ClaimTests
     [Fact]
     public async Task ApplicationsShareTheKindOfALibrary()
     {
-        await using var cluster = await SplitCluster.StartAsync();
+        await using var cluster = await new ClusterBuilder().StartAsync();
         foreach (var name in (string[])["shop", "billing"])
-            await cluster.AddAsync(options => options.Application = name, kinds => kinds.Add<SharedLobby>("lobby"));
+            await cluster.AddShopAsync(options => options.Application = name, kinds => kinds.Add<SharedLobby>("lobby"));
 
-        Assert.Null(cluster.Storage.Nodes[0].Deployment.ContestedKinds.Look(false));
+        Assert.Null(cluster.Nodes[0].Deployment.ContestedKinds.Look(false));
     }
 
     static void AddTally(GrainKinds kinds) => kinds.Add<TallyGrain>("tally");

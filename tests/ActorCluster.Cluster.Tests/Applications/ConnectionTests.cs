@@ -1,9 +1,6 @@
 using System.Net;
 using System.Text;
-using ActorCluster.Client;
 using ActorCluster.Protocol.Access;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Cluster.Tests.Applications;
 
@@ -20,9 +17,9 @@ public sealed class ConnectionTests : IDisposable
     public async Task ANodeWhoseTokenHasEndedContinuesWithTheNewOneInItsFile()
     {
         await using var cluster = await StartWithTokensAsync();
-        var admin = await ConnectAsOperatorAsync(cluster);
+        var admin = cluster.Client;
         await File.WriteAllTextAsync(TokenPath, await admin.Access.CreateAsync("shop", AccessRole.Application));
-        var node = await cluster.AddAsync(options => options.ApplicationTokenFile = TokenPath);
+        var node = await cluster.AddShopAsync(options => options.ApplicationTokenFile = TokenPath);
         Assert.Equal(1, await node.Grains.Tally("t").Add());
 
         File.Delete(TokenPath);
@@ -56,24 +53,18 @@ public sealed class ConnectionTests : IDisposable
     public async Task MetricsNeedATokenThatAStorageNodeAccepts()
     {
         await using var cluster = await StartWithTokensAsync();
-        var admin = await ConnectAsOperatorAsync(cluster);
+        var admin = cluster.Client;
         var own = await admin.Access.CreateAsync("shop", AccessRole.Application);
         var reader = await admin.Access.CreateAsync("prometheus", AccessRole.Reader);
         var limited = await admin.Access.CreateAsync("tallies", AccessRole.Reader, new AccessLimits { Kinds = { "tally" } });
         var address = Ports.TakeAddress();
-        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddActorCluster(
-            o => (o.Storage, o.Seeds, o.Http, o.Tokens, o.ApplicationToken) = (false, [cluster.Storage.Addresses[0]], address, true, own),
-            SplitCluster.AddKinds);
-        using var host = builder.Build();
-        await host.StartAsync();
-        await host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(WaitTimeout);
+        await cluster.AddApplicationNodeAsync(node => node.Kinds(ShopApplication.AddKinds).DefaultTimeouts().Hosted()
+            .Options(options => (options.Http, options.Tokens, options.ApplicationToken) = (address, true, own)));
 
         Assert.Equal(HttpStatusCode.Unauthorized, await ScrapeAsync(token: null));
         await UntilAsync(() => ScrapeAsync(reader), status => status == HttpStatusCode.OK);
         await UntilAsync(() => ScrapeAsync("actk_unknown"), status => status == HttpStatusCode.Unauthorized);
         await UntilAsync(() => ScrapeAsync(limited), status => status == HttpStatusCode.Forbidden);
-        await host.StopAsync();
 
         async Task<HttpStatusCode> ScrapeAsync(string? token)
         {
@@ -88,13 +79,13 @@ public sealed class ConnectionTests : IDisposable
     public async Task ANodeReplacesConnectionsThatWereDroppedSilently()
     {
         TcpRelay? created = null;
-        await using var cluster = await SplitCluster.StartAsync(configure: options =>
+        await using var cluster = await new ClusterBuilder().Options(options =>
         {
             created = new TcpRelay(IPEndPoint.Parse(options.Listen));
             options.Seeds = [options.Advertise = created.Address];
-        });
+        }).StartAsync();
         using var relay = created!;
-        var node = await cluster.AddAsync(options => options.Seeds = [relay.Address]);
+        var node = await cluster.AddShopAsync(options => options.Seeds = [relay.Address]);
         Assert.Equal(1, await node.Grains.Tally("t").Add());
 
         // The relay still acknowledges all data, so the operating system never ends these connections.
@@ -104,13 +95,6 @@ public sealed class ConnectionTests : IDisposable
         Assert.Equal(2, await node.Grains.Tally("t").Add());
     }
 
-    static async Task<ActorClusterClient> ConnectAsOperatorAsync(SplitCluster cluster) =>
-        await cluster.ConnectAsync(TestSecret.Text);
-
-    async Task<SplitCluster> StartWithTokensAsync()
-    {
-        var secret = Path.Combine(_directory, "secret");
-        await File.WriteAllTextAsync(secret, TestSecret.Text);
-        return await SplitCluster.StartAsync(configure: options => (options.Tokens, options.ClusterSecret) = (true, secret));
-    }
+    static Task<InProcessCluster> StartWithTokensAsync() =>
+        new ClusterBuilder().Secret().Connected().Options(options => options.Tokens = true).StartAsync();
 }

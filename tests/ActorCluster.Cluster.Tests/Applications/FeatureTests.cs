@@ -10,24 +10,24 @@ public sealed class FeatureTests
     [Fact]
     public async Task StateAndCollectionsOutlastAllApplicationNodes()
     {
-        await using var cluster = await SplitCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
         var client = await cluster.ConnectAsync();
-        var first = await cluster.AddAsync();
+        var first = await cluster.AddShopAsync();
         foreach (var value in (long[])[1, 2, 3]) await first.Grains.Purse("p0").Append(value);
         await client.Purse("p0").Add(5);
         await first.StopAsync();
 
-        var second = await cluster.AddAsync();
+        var second = await cluster.AddShopAsync();
         Assert.Equal("1 2 3", string.Join(' ', await second.Grains.Purse("p0").Values()));
         Assert.Equal(105, await client.Purse("p0").Balance());
-        Assert.All(cluster.Storage.Nodes, node => Assert.Equal(3, node.Members().Members_.Count));
+        Assert.All(cluster.Nodes, node => Assert.Equal(3, node.Members().Members_.Count));
     }
 
     [Fact]
     public async Task TransactionsSpanApplicationNodes_AndIndexesFollowThem()
     {
-        await using var cluster = await SplitCluster.StartAsync(3);
-        var (first, second, client) = (await cluster.AddAsync(), await cluster.AddAsync(), await cluster.ConnectAsync());
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
+        var (first, second, client) = (await cluster.AddShopAsync(), await cluster.AddShopAsync(), await cluster.ConnectAsync());
         string[] payees = [.. Enumerable.Range(1, 8).Select(number => $"p{number}")];
         await client.Purse("p0").PayEach(payees, 10);
         await Assert.ThrowsAsync<OverdrawnException>(() => first.Grains.Purse("p0").PayEach(payees, 10));
@@ -63,9 +63,9 @@ public sealed class FeatureTests
     [Fact]
     public async Task OperatorsExportImportInspectAndFilterStates()
     {
-        await using var cluster = await SplitCluster.StartAsync();
+        await using var cluster = await new ClusterBuilder().StartAsync();
         var client = await cluster.ConnectAsync();
-        await cluster.AddAsync();
+        await cluster.AddShopAsync();
         await client.Tally("t").Add();
         using var file = new MemoryStream();
         await client.Transfer.ExportAsync("tally", file);
@@ -83,8 +83,8 @@ public sealed class FeatureTests
     [Fact]
     public async Task StreamsWorkersAndKeysWork()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var (node, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var (node, client) = (await cluster.AddShopAsync(), await cluster.ConnectAsync());
         foreach (var caller in (IGrainCaller[])[node.Grains, client])
         {
             Assert.Equal(Enumerable.Range(1, 300), await caller.Tally("t").CountTo(300).ToListAsync());
@@ -98,17 +98,17 @@ public sealed class FeatureTests
     [Fact]
     public async Task AnInMemoryGrainOutlastsItsLeader()
     {
-        await using var cluster = await SplitCluster.StartAsync(3);
+        await using var cluster = await new ClusterBuilder(3).StartAsync();
 
         // A busy machine can exceed the default time for which a grain waits for its next leader. Simulations test with that default.
-        var node = await cluster.AddAsync(options => options.Grains = options.Grains with { ActivationTimeout = WaitTimeout });
+        var node = await cluster.AddShopAsync(options => options.Grains = options.Grains with { ActivationTimeout = WaitTimeout });
         var lobbies = Enumerable.Range(0, 16).Select(number => node.Grains.Lobby($"l{number}")).ToList();
         foreach (var lobby in lobbies) Assert.Equal(1, await lobby.Enter());
         for (var i = 0; i < 3; i++)
         {
-            await cluster.Storage.Nodes[i].StopAsync();
-            cluster.Storage.Nodes[i] = await cluster.Storage.StartNodeAsync(i);
-            await UntilAsync(() => cluster.Storage.Nodes[i].Runtime.Hosts.Catalog.Applications.Nodes.Count == 1);
+            await cluster.Nodes[i].StopAsync();
+            await cluster.StartNodeAsync(i);
+            await UntilAsync(() => cluster.Nodes[i].Runtime.Hosts.Catalog.Applications.Nodes.Count == 1);
             foreach (var lobby in lobbies) Assert.Equal(i + 2, await lobby.Enter());
         }
     }
@@ -116,16 +116,16 @@ public sealed class FeatureTests
     [Fact]
     public async Task ObserversOfEveryProcessAreNotifiedInOrder_AndAScaleInCausesNoGap()
     {
-        await using var cluster = await SplitCluster.StartAsync(2);
-        var host = await cluster.AddAsync();
-        var (other, client) = (await cluster.AddAsync(kinds: _ => { }), await cluster.ConnectAsync());
+        await using var cluster = await new ClusterBuilder(2).StartAsync();
+        var host = await cluster.AddShopAsync();
+        var (other, client) = (await cluster.AddShopAsync(kinds: _ => { }), await cluster.ConnectAsync());
         BulletinReader[] readers = [new(), new(), new()];
         var bulletin = client.Bulletin("b");
-        await bulletin.Watch([readers[0].On(other.Grains), readers[1].On(client), readers[2].On(cluster.Storage.Nodes[0].Grains)]);
+        await bulletin.Watch([readers[0].On(other.Grains), readers[1].On(client), readers[2].On(cluster.Nodes[0].Grains)]);
         for (var i = 0; i < 50; i++) await bulletin.Post();
         await UntilAsync(() => readers.All(reader => reader.Numbers.Count == 50));
 
-        await cluster.AddAsync();
+        await cluster.AddShopAsync();
         await host.StopAsync();
         for (var i = 0; i < 50; i++) await bulletin.Post();
         await UntilAsync(() => readers.All(reader => reader.Numbers.Count == 100));

@@ -2,7 +2,6 @@ using ActorCluster.Client;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Cluster.Tests.Applications;
 
@@ -16,12 +15,12 @@ public sealed class ReadinessTests
     [Fact]
     public async Task ANodeThatFailsItsHealthCheckGetsNoGrains_UnlessNoOtherNodeIsLeft()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var (fit, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
-        using var host = await StartUnreadyAsync(cluster);
-        var unready = host.Services.GetRequiredService<ClusterNode>();
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var (fit, client) = (await cluster.AddShopAsync(), await cluster.ConnectAsync());
+        var unready = await cluster.StartApplicationNodeAsync(
+            node => node.Shop().DefaultTimeouts().Hosted(AddHealthChecks).Options(options => options.Name = "unready"));
         const string Warning = "the application node unready is impaired: it fails the health check 'database'";
-        await UntilAsync(() => cluster.Storage.Nodes[0].Warnings.Contains(Warning));
+        await UntilAsync(() => cluster.Nodes[0].Warnings.Contains(Warning));
 
         await CallAllAsync(client);
         Assert.Equal(0, unready.Runtime.Activations);
@@ -33,17 +32,16 @@ public sealed class ReadinessTests
         Assert.Equal(Grains, unready.Runtime.Activations);
 
         _isDatabaseUp = true;
-        await UntilAsync(() => cluster.Catalog.Nodes.Values.All(node => node.Impairment.Length == 0));
-        await host.StopAsync();
+        await UntilAsync(() => cluster.Catalog().Nodes.Values.All(node => node.Impairment.Length == 0));
     }
 
     [Fact]
     public async Task AnOperatorDrainsANodeAndCancelsThat()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var (drained, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var (drained, client) = (await cluster.AddShopAsync(), await cluster.ConnectAsync());
         await CallAllAsync(client);
-        var other = await cluster.AddAsync();
+        var other = await cluster.AddShopAsync();
 
         Assert.True((await client.Admin.DrainAsync(drained.Name)).IsApplicationNode);
         await UntilAsync(() => drained.Runtime.Activations == 0 && !drained.ApplicationHealth!.IsReady);
@@ -51,34 +49,24 @@ public sealed class ReadinessTests
         Assert.Equal(Grains, other.Runtime.Activations);
 
         await client.Admin.DrainAsync(drained.Name, stay: true);
-        await UntilAsync(() => drained.ApplicationHealth!.IsReady && cluster.Catalog.Nodes.Values.All(node => !node.IsAvoided));
+        await UntilAsync(() => drained.ApplicationHealth!.IsReady && cluster.Catalog().Nodes.Values.All(node => !node.IsAvoided));
         Assert.Equal(ErrorCode.NotFound, (await Assert.ThrowsAnyAsync<ClusterRequestException>(() => client.Admin.DrainAsync("unknown"))).Code);
     }
 
     [Fact]
     public async Task StatelessWorkersCountAsActivations_SoThatAnAutoscalerKeepsTheirNode()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var node = await cluster.AddAsync();
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var node = await cluster.AddShopAsync();
         Assert.Equal(4, await node.Grains.Doubler("d").Twice(2));
 
-        await UntilAsync(() => cluster.Catalog.Nodes.Values.Sum(attached => attached.Activations) == 1);
+        await UntilAsync(() => cluster.Catalog().Nodes.Values.Sum(attached => attached.Activations) == 1);
     }
 
     static Task CallAllAsync(ActorClusterClient client) => Task.WhenAll(Enumerable.Range(0, Grains).Select(n => client.Tally($"t{n}").Add()));
 
-    async Task<IHost> StartUnreadyAsync(SplitCluster cluster)
-    {
-        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddActorCluster(
-            o => (o.Storage, o.Name, o.Application, o.Seeds) = (false, "unready", SplitCluster.Application, [cluster.Storage.Addresses[0]]),
-            SplitCluster.AddKinds);
-        builder.Services.AddHealthChecks()
-            .AddActorCluster(tags: ["ready"])
-            .AddCheck("database", () => _isDatabaseUp ? HealthCheckResult.Degraded() : HealthCheckResult.Unhealthy("Password=secret"), ["ready"])
-            .AddCheck("reports", () => HealthCheckResult.Unhealthy());
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
-    }
+    void AddHealthChecks(IServiceCollection services) => services.AddHealthChecks()
+        .AddActorCluster(tags: ["ready"])
+        .AddCheck("database", () => _isDatabaseUp ? HealthCheckResult.Degraded() : HealthCheckResult.Unhealthy("Password=secret"), ["ready"])
+        .AddCheck("reports", () => HealthCheckResult.Unhealthy());
 }

@@ -37,7 +37,7 @@ sealed class ScriptedHost : IAsyncDisposable
 
     /// <summary>Returns a manifest with a kind that has the methods of a tally.</summary>
     public static ApplicationManifest ManifestOfTallies() => Grains.Hosting.Manifests.Of(
-        new(SplitCluster.Application, "scripted"), new Grains.GrainKinds().Add<TallyGrain>("tally"));
+        new(ShopApplication.Name, "scripted"), new Grains.GrainKinds().Add<TallyGrain>("tally"));
 
     public async Task<Failure?> AttachAsync(ApplicationManifest? manifest, string name = "scripted")
     {

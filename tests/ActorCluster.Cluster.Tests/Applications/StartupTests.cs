@@ -39,15 +39,15 @@ public sealed class StartupTests
     public async Task TimeoutsThatDifferFromThoseOfAStorageNodeAreReported_UntilItRestartsWithThem()
     {
         var background = TimeSpan.FromMinutes(5);
-        await using var cluster = await SplitCluster.StartAsync(configure: options => options.BackgroundTimeout = background);
-        var patient = await cluster.AddAsync(options => options.BackgroundTimeout = TimeSpan.FromHours(1));
-        var hasty = await cluster.AddAsync(options => options.RequestTimeout = TimeSpan.FromSeconds(20));
+        await using var cluster = await new ClusterBuilder().Options(options => options.BackgroundTimeout = background).StartAsync();
+        var patient = await cluster.AddShopAsync(options => options.BackgroundTimeout = TimeSpan.FromHours(1));
+        var hasty = await cluster.AddShopAsync(options => options.RequestTimeout = TimeSpan.FromSeconds(20));
         await UntilAsync(() => Warns(patient, "BackgroundTimeout is 01:00:00 here, but 00:05:00 on n1"));
         await UntilAsync(() => Warns(hasty, "RequestTimeout is 00:00:20 here, but 00:00:30 on n1"));
 
         background = TimeSpan.FromHours(1);
-        await cluster.Storage.Nodes[0].StopAsync();
-        cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
+        await cluster.Nodes[0].StopAsync();
+        await cluster.StartNodeAsync(0);
         await UntilAsync(() => !Warns(patient, "BackgroundTimeout"));
 
         static bool Warns(ClusterNode node, string text) => node.Warnings.Any(warning => warning.Contains(text, StringComparison.Ordinal));
@@ -56,9 +56,9 @@ public sealed class StartupTests
     [Fact]
     public async Task TheIdleTimeOfAStorageNodeDoesNotEndTheGrainsOfAnApplicationNode()
     {
-        await using var cluster = await SplitCluster.StartAsync(configure: options => options.GrainIdle = TimeSpan.FromSeconds(1));
-        var patient = await cluster.AddAsync(kinds: kinds => kinds.Add<LobbyGrain>("lobby"));
-        await cluster.AddAsync(options => options.GrainIdle = TimeSpan.FromSeconds(3), kinds => kinds.Add<TallyGrain>("tally"));
+        await using var cluster = await new ClusterBuilder().Options(options => options.GrainIdle = TimeSpan.FromSeconds(1)).StartAsync();
+        var patient = await cluster.AddShopAsync(kinds: kinds => kinds.Add<LobbyGrain>("lobby"));
+        await cluster.AddShopAsync(options => options.GrainIdle = TimeSpan.FromSeconds(3), kinds => kinds.Add<TallyGrain>("tally"));
         await patient.Grains.Lobby("l").Enter();
         await patient.Grains.Tally("t").Add();
 
@@ -70,8 +70,8 @@ public sealed class StartupTests
     [Fact]
     public async Task WhatNeedsAMemberSaysSo()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var node = await cluster.AddAsync();
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var node = await cluster.AddShopAsync();
         Func<object>[] uses = [() => node.Cluster, () => node.Membership, () => node.Groups, node.Members, node.Partitions, node.GroupReport];
         Assert.All(uses, use => Assert.Contains("Storage = false", Assert.Throws<InvalidOperationException>(use).Message, StringComparison.Ordinal));
     }
@@ -79,13 +79,13 @@ public sealed class StartupTests
     [Fact]
     public async Task ANodeThatStartsBeforeItsStorageIsNotReady_AndAttachesLater()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        await cluster.Storage.Nodes[0].StopAsync();
-        var node = await cluster.BeginAsync();
-        var seed = cluster.Storage.Addresses[0];
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        await cluster.Nodes[0].StopAsync();
+        var node = await cluster.StartShopAsync();
+        var seed = cluster.Addresses[0];
         await UntilAsync(() => node.ApplicationHealth!.Reasons.Any(reason => reason.Contains(seed, StringComparison.Ordinal)));
 
-        cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
+        await cluster.StartNodeAsync(0);
         await UntilAsync(() => node.ApplicationHealth!.IsWhole);
         Assert.Equal(1, await node.Grains.Tally("t").Add());
     }
@@ -93,14 +93,14 @@ public sealed class StartupTests
     [Fact]
     public async Task ANodeFailsIfItsSeedsBecomeAnotherCluster()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var node = await cluster.AddAsync();
-        await cluster.Storage.Nodes[0].StopAsync();
-        cluster.Storage.Wipe(0);
-        cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var node = await cluster.AddShopAsync();
+        await cluster.Nodes[0].StopAsync();
+        cluster.Wipe(0);
+        await cluster.StartNodeAsync(0);
 
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => node.Failed.WaitAsync(WaitTimeout));
         Assert.Contains("restart it", failure.Message, StringComparison.Ordinal);
-        Assert.Empty(cluster.Catalog.Builds);
+        Assert.Empty(cluster.Catalog().Builds);
     }
 }

@@ -32,9 +32,8 @@ public sealed class StoppedNodeTests
     /// <summary>Starts a cluster, uses its features, stops it, and returns the main parts of its nodes.</summary>
     static async Task<WeakReference[]> UseClusterAsync(bool hasApplicationNode, TimeProvider time)
     {
-        var members = await InProcessCluster.StartAsync(2, hasApplicationNode ? null : SplitCluster.AddKinds, time: time);
-        await using var cluster = new SplitCluster(members, time);
-        var node = hasApplicationNode ? await cluster.AddAsync() : members.Nodes[0];
+        await using var cluster = await new ClusterBuilder(2).Kinds(hasApplicationNode ? null : ShopApplication.AddKinds).Clock(time).StartAsync();
+        var node = hasApplicationNode ? await cluster.AddShopAsync() : cluster.Nodes[0];
         await node.Grains.Purse("p0").PayEach(["p1", "p2"], 10);
         await node.Grains.Tally("a").SendTo("b");
         await node.Grains.Tally("a").AddAfter(3_600_000);
@@ -42,7 +41,7 @@ public sealed class StoppedNodeTests
         await node.Grains.Lobby("a").Enter();
         await node.Grains.Doubler("a").Twice(1);
 
-        var parts = members.Nodes.Append(node).SelectMany(one => (object[])[one, one.System, one.Runtime]);
+        var parts = cluster.Nodes.Append(node).SelectMany(one => (object[])[one, one.System, one.Runtime]);
         return [.. parts.Select(part => new WeakReference(part))];
     }
 

@@ -16,10 +16,7 @@ public sealed class TrustTests
     [Fact]
     public async Task OnlyATokenOfTheRoleAttaches_AndOnlyWithItsKinds()
     {
-        var secret = Path.GetTempFileName();
-        await File.WriteAllTextAsync(secret, TestSecret.Text);
-        await using var cluster = await SplitCluster.StartAsync(configure: o => (o.Tokens, o.ClusterSecret) = (true, secret));
-        File.Delete(secret);
+        await using var cluster = await new ClusterBuilder().Secret().Options(o => o.Tokens = true).StartAsync();
         var admin = await cluster.ConnectAsync(TestSecret.Text);
         var writer = await admin.Access.CreateAsync("writer", AccessRole.Writer);
         var tallies = await admin.Access.CreateAsync("tallies", AccessRole.Application, new AccessLimits { Kinds = { "tally" } });
@@ -27,15 +24,15 @@ public sealed class TrustTests
 
         foreach (var (token, reason) in ((string?, string)[])[(null, "token"), (writer, "application"), (tallies, "bulletin, doubler")])
         {
-            var rejected = await cluster.BeginAsync(o => o.ApplicationToken = token);
+            var rejected = await cluster.StartShopAsync(o => o.ApplicationToken = token);
             await UntilAsync(() => Join(rejected.Warnings).Contains(reason, StringComparison.Ordinal), () => Join(rejected.Warnings));
             Assert.False(rejected.ApplicationHealth!.IsReady);
             await rejected.StopAsync();
         }
 
-        Assert.Empty(cluster.Catalog.Builds);
-        var limited = await cluster.AddAsync(o => (o.Application, o.ApplicationToken) = ("tallies", tallies), k => k.Add<TallyGrain>("tally"));
-        await cluster.AddAsync(o => o.ApplicationToken = shop, kinds => kinds.Add<PurseGrain>("purse").Add<BulletinGrain>("bulletin"));
+        Assert.Empty(cluster.Catalog().Builds);
+        var limited = await cluster.AddShopAsync(o => (o.Application, o.ApplicationToken) = ("tallies", tallies), k => k.Add<TallyGrain>("tally"));
+        await cluster.AddShopAsync(o => o.ApplicationToken = shop, kinds => kinds.Add<PurseGrain>("purse").Add<BulletinGrain>("bulletin"));
         Assert.Equal(1, await limited.Grains.Once("key").Tally("t").Add());
         Assert.Equal(1, await limited.Grains.Once("key").Tally("t").Add());
         await limited.Grains.Purse("a").Pay("b", 1);
@@ -45,14 +42,14 @@ public sealed class TrustTests
         await UntilAsync(() => reader.Numbers.Count == 1);
 
         await admin.Access.RevokeAsync("tallies");
-        await UntilAsync(() => cluster.Catalog.Nodes.Count == 1 && !limited.ApplicationHealth!.IsReady);
+        await UntilAsync(() => cluster.Catalog().Nodes.Count == 1 && !limited.ApplicationHealth!.IsReady);
     }
 
     [Fact]
     public async Task AnInvalidManifestIsRejectedWithItsCause_AndNothingIsRecorded()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        await using var host = new ScriptedHost(cluster.Storage.Addresses[0]);
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        await using var host = new ScriptedHost(cluster.Addresses[0]);
         (Action<ApplicationManifest> Damage, string Cause)[] cases =
         [
             (m => m.Kinds.Add(m.Kinds[0].Clone()), "'tally' occurs twice"),
@@ -73,18 +70,18 @@ public sealed class TrustTests
         }
 
         AssertRejected(ErrorCode.InvalidArgument, "manifest is missing", await host.AttachAsync(null));
-        Assert.Empty(cluster.Catalog.Builds);
+        Assert.Empty(cluster.Catalog().Builds);
         Assert.Null(await host.AttachAsync(ScriptedHost.ManifestOfTallies()));
     }
 
     [Fact]
     public async Task MalformedOversizedAndForeignEntriesAreRejected_AndChangeNothing()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        var (real, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        var (real, client) = (await cluster.AddShopAsync(), await cluster.ConnectAsync());
         await client.Tally("victim").Add();
         await real.StopAsync();
-        await using var host = new ScriptedHost(cluster.Storage.Addresses[0]);
+        await using var host = new ScriptedHost(cluster.Addresses[0]);
         Assert.Null(await host.AttachAsync(ScriptedHost.ManifestOfTallies()));
         var call = client.Tally("own").Add();
         var activation = await host.NextActivationAsync();
@@ -106,14 +103,14 @@ public sealed class TrustTests
             AssertRejected(ErrorCode.InvalidArgument, cause, failure);
         }
 
-        await using var stranger = new ScriptedHost(cluster.Storage.Addresses[0]);
+        await using var stranger = new ScriptedHost(cluster.Addresses[0]);
         Assert.NotNull(await stranger.SendAsync(Commit()));
 
-        await cluster.AddAsync();
+        await cluster.AddShopAsync();
         await host.DisposeAsync();
         Assert.Equal(1, await call);
         Assert.Equal(1, await client.Tally("victim").Count());
-        Assert.False(cluster.Storage.Nodes[0].Failed.IsCompleted);
+        Assert.False(cluster.Nodes[0].Failed.IsCompleted);
 
         PlacedGrain Commit()
         {
@@ -126,8 +123,8 @@ public sealed class TrustTests
     [Fact]
     public async Task AMalformedResponseIsNeverTakenForASuccess()
     {
-        await using var cluster = await SplitCluster.StartAsync();
-        await using var host = new ScriptedHost(cluster.Storage.Addresses[0]);
+        await using var cluster = await new ClusterBuilder().StartAsync();
+        await using var host = new ScriptedHost(cluster.Addresses[0]);
         Assert.Null(await host.AttachAsync(ScriptedHost.ManifestOfTallies()));
         var client = await cluster.ConnectAsync(timeout: TimeSpan.FromSeconds(1));
         LinkMessage[] responses = [new(), new() { PlacedReply = new() }, new() { PlacedReply = new() { Reply = new() { FollowersTaken = 9 } } }];
@@ -137,7 +134,7 @@ public sealed class TrustTests
             await Assert.ThrowsAnyAsync<ClusterRequestException>(() => client.Tally("t").SendTo("other"));
         }
 
-        Assert.False(cluster.Storage.Nodes[0].Failed.IsCompleted);
+        Assert.False(cluster.Nodes[0].Failed.IsCompleted);
     }
 
     static string Join(IEnumerable<string> lines) => string.Join('\n', lines);

@@ -21,7 +21,7 @@ public sealed class ArchiveDamageTests
     [MemberData(nameof(Seeds))]
     public async Task The_newest_reported_point_is_exact_whatever_happens_to_files_and_requests(int seed)
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 3);
+        await using var node = await Archiver.StartAsync(partitions: 3);
         var (random, place) = (new Random(seed), node.Place);
         var (faultsLeft, faults, quietRounds) = (0, 0, 0);
         place.Fails = Strikes;
@@ -92,7 +92,7 @@ public sealed class ArchiveDamageTests
     [InlineData(Archive.PointPrefix)]
     public async Task A_file_that_is_not_stored_as_it_was_written_yields_no_point(string prefix)
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await using var node = await Archiver.StartAsync(partitions: 1);
         var beforeMs = await node.PointAsync();
         await node.Client.Kv.AddAsync("count");
         node.Place.Stores = (name, content) => name.StartsWith(prefix, StringComparison.Ordinal) ? new byte[content.Length] : content;
@@ -108,7 +108,7 @@ public sealed class ArchiveDamageTests
     [InlineData(Capabilities.Erasures, true)]
     public async Task A_point_has_the_versions_of_its_partitions_from_the_level_of_erasures_on(uint level, bool hasVersions)
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await using var node = await Archiver.StartAsync(partitions: 1);
         await node.Client.Kv.AddAsync("count");
 
         await node.Writer.WritePointAsync(level, default);
@@ -119,7 +119,7 @@ public sealed class ArchiveDamageTests
     [Fact]
     public async Task A_writer_continues_from_its_own_point_after_the_response_was_lost()
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await using var node = await Archiver.StartAsync(partitions: 1);
         await node.PointAsync();
         var next = Archive.NameOf(Archive.PointPrefix, node.Writer.Newest!.Number + 1);
         await node.Client.Kv.AddAsync("count");
@@ -135,7 +135,7 @@ public sealed class ArchiveDamageTests
     [Fact]
     public async Task The_file_of_the_owner_is_replaced_by_a_writer_that_recognizes_its_last_point()
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await using var node = await Archiver.StartAsync(partitions: 1);
         await node.PointAsync();
         node.Place.Files[Archive.OwnerName] = [.. "{ \"form"u8];
 
@@ -148,7 +148,7 @@ public sealed class ArchiveDamageTests
     [Fact]
     public async Task A_manual_backup_is_read_back()
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await using var node = await Archiver.StartAsync(partitions: 1);
         var place = new MemoryPlace { Stores = (name, content) => name == BackupClient.ManifestName ? content : content[..^20] };
 
         await Assert.ThrowsAsync<BackupException>(() => node.Client.Backups.TakeAsync(place));
@@ -157,7 +157,7 @@ public sealed class ArchiveDamageTests
     [Fact]
     public async Task A_point_of_an_earlier_release_counts_after_it_has_been_read_back_and_the_history_shows_replaced_damage()
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await using var node = await Archiver.StartAsync(partitions: 1);
         await node.Client.Kv.AddAsync("count");
         var takenMs = await node.PointAsync();
         var released = new ArchivePoint(node.Writer.Newest) { IsVerified = false, WrittenBytes = 0, History = null };
@@ -179,7 +179,7 @@ public sealed class ArchiveDamageTests
     [Fact]
     public async Task A_pass_keeps_to_its_budget()
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 16);
+        await using var node = await Archiver.StartAsync(partitions: 16);
         await node.PointAsync();
         var time = new FakeTimeProvider();
         var verifier = new ArchiveVerifier(node.Archive, node.Writer, time);
@@ -199,7 +199,7 @@ public sealed class ArchiveDamageTests
     {
         const int Points = 7;
         const int Partitions = 8;
-        await using var node = await ArchivedNode.StartAsync(Partitions);
+        await using var node = await Archiver.StartAsync(Partitions);
         var lastMs = 0UL;
         for (var point = 0; point < Points; point++)
         {

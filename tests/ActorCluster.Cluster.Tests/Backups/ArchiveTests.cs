@@ -17,7 +17,7 @@ public sealed class ArchiveTests
     [InlineData(StatePlace.Disk, 2)]
     public async Task Each_point_holds_what_a_manual_backup_holds(StatePlace storage, int seed)
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1, options =>
+        await using var source = await Archiver.StartAsync(partitions: 1, options =>
         {
             options.KeysOn = options.GrainsOn = options.TablesOn = storage;
             options.Raft = options.Raft with { SnapshotEntries = 50 };
@@ -37,7 +37,7 @@ public sealed class ArchiveTests
         }
 
         Assert.Equal(await GrainsAsync(manual), await GrainsAsync(source.Place));
-        await using var target = await ArchivedNode.StartAsync(partitions: 3);
+        await using var target = await Archiver.StartAsync(partitions: 3);
         await target.Client.Backups.RestoreAsync(source.Place);
         await target.PointAsync();
         Assert.Equal(await GrainsAsync(manual), await GrainsAsync(target.Place));
@@ -47,13 +47,13 @@ public sealed class ArchiveTests
     [Fact]
     public async Task A_restore_that_is_interrupted_after_every_piece_delivers_each_message_once()
     {
-        await using var source = await ArchivedNode.StartAsync();
+        await using var source = await Archiver.StartAsync();
         var account = TellerGrain.Blocked = "interrupted";
         for (var id = 1; id <= 3; id++) await source.Client.Teller(account).Transfer("other", id);
         await source.PointAsync();
         TellerGrain.Blocked = "";
 
-        await using var target = await ArchivedNode.StartAsync(partitions: 1);
+        await using var target = await Archiver.StartAsync(partitions: 1);
         var pieces = 0;
         while (!await target.TryRestoreAsync(source.Place, new(), ++pieces))
         {
@@ -74,7 +74,7 @@ public sealed class ArchiveTests
     [Fact]
     public async Task A_point_is_known_to_be_current_for_as_long_as_the_cluster_was_idle()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         var takenMs = (await CountAsync(source, 1))[0];
         var idleMs = await source.PointAsync();
         var point = await BackupPoint.OpenAsync(source.Place, at: null, default);
@@ -89,25 +89,25 @@ public sealed class ArchiveTests
     [Fact]
     public async Task Dead_letters_are_added_and_removed_by_increments()
     {
-        await using var source = await ArchivedNode.StartAsync(configure: options => options.DeadLetterAfter = TimeSpan.FromSeconds(1));
+        await using var source = await Archiver.StartAsync(configure: options => options.DeadLetterAfter = TimeSpan.FromSeconds(1));
         await source.PointAsync();
         await source.Client.Teller(TellerGrain.Blocked = "dead").Transfer("other", 1);
         var letter = Assert.Single(await UntilAsync(() => LettersAsync(source), letters => letters.Count > 0));
 
-        await using var target = await ArchivedNode.StartAsync();
+        await using var target = await Archiver.StartAsync();
         await target.Client.Backups.RestoreAsync(source.Place);
         Assert.Equal(letter, Assert.Single(await LettersAsync(target)));
         await source.Client.DeadLetters.DiscardAsync(letter.Split('"')[3]);
         Assert.Empty(await LettersAsync(source));
 
-        static async Task<List<string>> LettersAsync(ArchivedNode node) =>
+        static async Task<List<string>> LettersAsync(Archiver node) =>
             (await BackupContents.OfAsync(node.Place, await node.PointAsync())).FindAll(line => line.StartsWith("letter", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Costs_follow_the_changes_and_the_selection_instead_of_the_data()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         var random = new Random(1);
         await Task.WhenAll(Enumerable.Range(0, 200).Select(i => source.Client.Teller($"{i}").Churn(5, "key", random.GetHexString(20_000))));
         await source.PointAsync();
@@ -134,7 +134,7 @@ public sealed class ArchiveTests
     [InlineData(Archive.PointPrefix, "is corrupt", new ulong[] { 2, 1 })]
     public async Task Verification_names_a_damaged_file_and_the_remaining_points(string prefix, string damage, ulong[] remaining)
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         var times = await CountAsync(source, 4);
         var name = await source.Place.ListAsync(Archive.NameOf(prefix, 3), default).SingleAsync();
         if (damage == "is missing") await source.Place.DeleteAsync(name, default);
@@ -154,7 +154,7 @@ public sealed class ArchiveTests
     [Fact]
     public async Task A_lost_base_is_replaced_even_in_an_idle_cluster()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         await CountAsync(source, 3);
         await source.Place.DeleteAsync(await source.Place.ListAsync(Archive.NameOf(Archive.DataPrefix, 1), default).SingleAsync(), default);
 
@@ -167,7 +167,7 @@ public sealed class ArchiveTests
     [Fact]
     public async Task An_archive_that_disappears_is_reported_and_continues_from_an_older_copy()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         await CountAsync(source, 1);
         var copy = source.Place.Files.ToArray();
         await CountAsync(source, 3);
@@ -184,7 +184,7 @@ public sealed class ArchiveTests
     [Fact]
     public async Task Retention_keeps_exactly_what_the_period_needs()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         var times = await CountAsync(source, 12);
         source.Place.Files["data-of-an-operator"] = [];
         var nowMs = (await source.Archive.ReadAsync(11, default)).Point!.ElapsedMs + 1_001;
@@ -203,8 +203,8 @@ public sealed class ArchiveTests
     [Fact]
     public async Task A_location_holds_the_backup_of_one_cluster()
     {
-        await using var owner = await ArchivedNode.StartAsync();
-        await using var other = await ArchivedNode.StartAsync();
+        await using var owner = await Archiver.StartAsync();
+        await using var other = await Archiver.StartAsync();
         await owner.PointAsync();
         var (bytes, manual) = (owner.Place.Bytes, new MemoryPlace());
         await other.Client.Backups.TakeAsync(manual);
@@ -232,7 +232,7 @@ public sealed class ArchiveTests
         Assert.Contains(expected, (await Assert.ThrowsAsync<BackupException>(() => operation)).Message, StringComparison.Ordinal);
 
     /// <summary>Writes points in which a key has the point's number, and returns their times.</summary>
-    static async Task<List<ulong>> CountAsync(ArchivedNode source, int points)
+    static async Task<List<ulong>> CountAsync(Archiver source, int points)
     {
         var times = new List<ulong>();
         while (times.Count < points)
@@ -244,7 +244,7 @@ public sealed class ArchiveTests
         return times;
     }
 
-    static async Task<long> RestoreCountAsync(ArchivedNode node, ulong atMs)
+    static async Task<long> RestoreCountAsync(Archiver node, ulong atMs)
     {
         await node.Client.Backups.RestoreAtAsync(node.Place, DateTimeOffset.FromUnixTimeMilliseconds((long)atMs));
         return await node.Client.Kv.AddAsync("count", 0);

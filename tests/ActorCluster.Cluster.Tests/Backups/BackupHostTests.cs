@@ -76,12 +76,12 @@ public sealed class BackupHostTests : IDisposable
     [Fact]
     public async Task A_restart_without_the_mount_begins_no_second_archive()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => Configure(options, TimeSpan.FromDays(1)));
+        await using var cluster = await new ClusterBuilder().Options(options => Configure(options, TimeSpan.FromDays(1))).StartAsync();
         await UntilAsync(() => cluster.Nodes[0].Members().Backup.RestorableMs > 0);
         await cluster.Nodes[0].StopAsync();
         Directory.Move(Target, $"{_folder}-unmounted");
 
-        var node = cluster.Nodes[0] = await cluster.StartNodeAsync(0);
+        var node = await cluster.StartNodeAsync(0);
 
         await node.WarnsAsync("has disappeared");
         await node.Kv.AddAsync("key");
@@ -105,7 +105,7 @@ public sealed class BackupHostTests : IDisposable
         }
 
         await using var cluster = await StartAsync(nodes: 3, TimeSpan.FromDays(1));
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var client = await cluster.ConnectAsync();
         var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Kv.AddAsync("account", 17));
         Assert.Equal(ErrorCode.Restoring, rejected.Error);
         await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Backups.TakeAsync(new MemoryPlace()));
@@ -145,7 +145,7 @@ public sealed class BackupHostTests : IDisposable
         }
 
         Directory.Delete($"{_folder}-unmounted", recursive: true);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var client = await cluster.ConnectAsync();
         Assert.True(await client.Backups.StartEmptyAsync());
         Assert.Equal(17, await client.Kv.AddAsync("account", 17));
         await UntilAsync(() => node.Members().Backup.RestorableMs > 0);
@@ -240,11 +240,11 @@ public sealed class BackupHostTests : IDisposable
     }
 
     Task<InProcessCluster> StartAsync(int nodes, TimeSpan retention, bool hasTokens = false) =>
-        InProcessCluster.StartAsync(nodes, configure: options =>
+        new ClusterBuilder(nodes).InMemory().Partitions(nodes).Options(options =>
         {
-            (options.DataDirectory, options.Partitions, options.BackupTokens) = (ActorClusterOptions.InMemory, nodes, hasTokens);
+            options.BackupTokens = hasTokens;
             Configure(options, retention);
-        });
+        }).StartAsync();
 
     void Configure(ActorClusterOptions options, TimeSpan retention) =>
         (options.BackupTo, options.BackupInterval, options.BackupRetention) = (Target, TimeSpan.FromMilliseconds(250), retention);

@@ -9,7 +9,7 @@ public sealed class BackupReaderTests
     [Fact]
     public async Task Other_work_gets_the_thread_between_two_pieces_of_a_file()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => options.Partitions = 1);
+        await using var cluster = await new ClusterBuilder().Partitions(1).StartAsync();
         await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
         for (var i = 0; i < 8; i++) await client.Kv.PutAsync($"k{i}", new byte[256 * 1024], ct: Soon);
         var place = new BackupFolder(cluster.DataDirectory(1));

@@ -22,13 +22,13 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task Another_point_replaces_what_an_interrupted_restore_has_left_in_a_new_cluster()
     {
-        await using var source = await ArchivedNode.StartAsync();
+        await using var source = await Archiver.StartAsync();
         await CreditAsync(source, accounts: 2);
         var early = At(await source.PointAsync());
         await CreditAsync(source, accounts: 20);
         await source.PointAsync();
 
-        await using var target = await ArchivedNode.StartAsync();
+        await using var target = await Archiver.StartAsync();
         Assert.False(await target.TryRestoreAsync(source.Place, new(), reports: 4));
         await target.Client.Backups.RestoreAtAsync(source.Place, early);
 
@@ -38,7 +38,7 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task A_half_restored_cluster_is_not_backed_up()
     {
-        await using var node = await ArchivedNode.StartAsync();
+        await using var node = await Archiver.StartAsync();
         await CreditAsync(node, accounts: 20);
         await node.PointAsync();
         Assert.False(await node.TryRestoreAsync(node.Place, Replace, reports: 4));
@@ -51,7 +51,7 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task An_abandoned_restore_is_a_warning_until_the_data_is_replaced()
     {
-        await using var node = await ArchivedNode.StartAsync(configure: _ => { });
+        await using var node = await Archiver.StartAsync(configure: _ => { });
         await CreditAsync(node, accounts: 2);
         var early = At(await node.PointAsync());
         await CreditAsync(node, accounts: 20);
@@ -70,7 +70,7 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task Only_a_release_ends_a_hold()
     {
-        await using var node = await ArchivedNode.StartAsync();
+        await using var node = await Archiver.StartAsync();
         var backups = node.Client.Backups;
         await CreditAsync(node, accounts: 20);
         await node.PointAsync();
@@ -105,7 +105,7 @@ public sealed class ExactRestoreTests
     [InlineData("{ \"form")]
     public async Task The_points_of_an_archive_restore_without_the_file_of_its_owner(string? content)
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await using var node = await Archiver.StartAsync(partitions: 1);
         await node.Client.Kv.AddAsync("count");
         await node.PointAsync();
         await node.Client.Kv.AddAsync("count");
@@ -120,7 +120,7 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task Another_point_is_not_mixed_with_an_interrupted_restore_over_data()
     {
-        await using var node = await ArchivedNode.StartAsync();
+        await using var node = await Archiver.StartAsync();
         await CreditAsync(node, accounts: 2);
         var early = At(await node.PointAsync());
         await CreditAsync(node, accounts: 20);
@@ -138,7 +138,7 @@ public sealed class ExactRestoreTests
     [InlineData(StatePlace.Disk)]
     public async Task A_restore_that_replaces_leaves_nothing_else_although_it_is_interrupted_and_partitions_split(StatePlace storage)
     {
-        await using var node = await ArchivedNode.StartAsync(
+        await using var node = await Archiver.StartAsync(
             partitions: 1, options => options.KeysOn = options.GrainsOn = options.TablesOn = storage);
         var client = node.Client;
         await client.Tables.CreateAsync<Note>("dropped", note => note.Name);
@@ -184,12 +184,12 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task A_pending_message_takes_effect_once_although_its_point_is_restored_twice()
     {
-        await using var source = await ArchivedNode.StartAsync();
+        await using var source = await Archiver.StartAsync();
         await source.Client.Teller(TellerGrain.Blocked = "twice").Transfer("other", 1);
         var backup = new MemoryPlace();
         await source.Client.Backups.TakeAsync(backup);
         TellerGrain.Blocked = "";
-        await using var target = await ArchivedNode.StartAsync();
+        await using var target = await Archiver.StartAsync();
         await target.Client.Backups.RestoreAsync(backup);
         Assert.Equal(new long[] { 1 }, await TellerLoad.ReceiptsAsync(target.Client, "twice"));
 
@@ -202,7 +202,7 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task A_restore_over_its_source_does_not_deliver_a_message_again_unless_that_is_requested()
     {
-        await using var node = await ArchivedNode.StartAsync();
+        await using var node = await Archiver.StartAsync();
         await node.Client.Teller(TellerGrain.Blocked = "again").Transfer("other", 1);
         var backup = new MemoryPlace();
         await node.Client.Backups.TakeAsync(backup);
@@ -243,7 +243,7 @@ public sealed class ExactRestoreTests
         TellerGrain.Blocked = "traced";
         TellerGrain.Receipts.Clear();
         var backup = new MemoryPlace();
-        await using (var source = await ArchivedNode.StartAsync())
+        await using (var source = await Archiver.StartAsync())
         {
             await source.Client.Teller("traced").Transfer("other", 1);
             await UntilAsync(() => !TellerGrain.Receipts.IsEmpty);
@@ -257,7 +257,7 @@ public sealed class ExactRestoreTests
 
         TellerGrain.Blocked = "";
         var attempts = TellerGrain.Receipts.Count;
-        await using var copy = await ArchivedNode.StartAsync(partitions: 3, _ => { });
+        await using var copy = await Archiver.StartAsync(partitions: 3, _ => { });
         await copy.Client.Backups.RestoreWithOptionsAsync(backup, new() { Hold = true });
         await copy.RestartAsync();
         await copy.Client.Teller("timed").CreditInTimer();
@@ -276,10 +276,10 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task A_time_that_the_backup_does_not_cover_is_rejected()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         await source.Client.Kv.AddAsync("count");
         var taken = At(await source.PointAsync());
-        await using var target = await ArchivedNode.StartAsync(partitions: 1);
+        await using var target = await Archiver.StartAsync(partitions: 1);
 
         await AssertFailsAsync("may lack the last 65 s", target.Client.Backups.RestoreAtAsync(source.Place, taken.AddSeconds(65)));
 
@@ -289,14 +289,14 @@ public sealed class ExactRestoreTests
     [Fact]
     public async Task Retention_spares_a_point_while_it_is_restored_but_not_the_pin_of_a_killed_restore()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         await source.Client.Kv.AddAsync("count");
         var first = new RestoreOptions { At = At(await source.PointAsync()) };
         await source.Client.Kv.AddAsync("count");
         await source.PointAsync();
         var retention = new ArchiveRetention(source.Archive, source.Node.Membership.ClusterId, TimeSpan.FromSeconds(1));
         var nowMs = source.Writer.ElapsedMs!.Value + 2_000;
-        await using var target = await ArchivedNode.StartAsync(partitions: 1);
+        await using var target = await Archiver.StartAsync(partitions: 1);
         await using var plan = await target.Client.Backups.PlanRestoreAsync(source.Place, first, null, default);
 
         Assert.Equal(1UL, (await retention.ApplyAsync(nowMs, default))!.Number);
@@ -309,7 +309,7 @@ public sealed class ExactRestoreTests
 
     static DateTimeOffset At(ulong unixMs) => DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs);
 
-    static Task CreditAsync(ArchivedNode node, int accounts) =>
+    static Task CreditAsync(Archiver node, int accounts) =>
         Task.WhenAll(Enumerable.Range(0, accounts).Select(account => node.Client.Teller($"{account}").Credit(1)));
 
     static async Task<List<string>> RowsAsync(IBackupPlace place)

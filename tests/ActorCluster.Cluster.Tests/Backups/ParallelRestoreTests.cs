@@ -19,7 +19,7 @@ public sealed class ParallelRestoreTests
     public async Task A_step_imports_eight_partitions_and_is_resumed_in_a_smaller_cluster()
     {
         var backup = await BackupAsync(partitions: 16);
-        await using var target = await ArchivedNode.StartAsync(partitions: 3);
+        await using var target = await Archiver.StartAsync(partitions: 3);
 
         Assert.False(await target.TryRestoreAsync(backup, new(), reports: 20));
         await target.Client.Backups.RestoreAsync(backup);
@@ -33,7 +33,7 @@ public sealed class ParallelRestoreTests
     public async Task A_restore_that_an_earlier_release_has_begun_is_resumed_with_its_steps()
     {
         var backup = await BackupAsync(partitions: 16);
-        await using var target = await ArchivedNode.StartAsync(partitions: 3);
+        await using var target = await Archiver.StartAsync(partitions: 3);
         var manifest = (await BackupContents.OpenAsync(backup)).Manifest;
         var first = new RestoreStep { Source = StableHash.Of(manifest.ToByteArray()) + 1, Run = 1UL << 32, TakenMs = manifest.TakenMs };
         await new PieceImport(target.Node.NewCaller(), first).SendFirstAsync(Restore.Deliveries(areHeld: true), new NumberFloor(), Soon);
@@ -48,7 +48,7 @@ public sealed class ParallelRestoreTests
     [Fact]
     public async Task Each_partition_of_a_larger_cluster_logs_only_its_share()
     {
-        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await using var source = await Archiver.StartAsync(partitions: 1);
         var (client, text) = (source.Client, new string('x', KeyBytes));
         await client.Tables.CreateAsync<Note>("notes", note => note.Name);
         await WriteKeysAsync(source);
@@ -56,7 +56,7 @@ public sealed class ParallelRestoreTests
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i => client.Teller($"{i}").Churn(5, "key", text)));
         var backup = new MemoryPlace();
         var bytes = (long)(await client.Backups.TakeAsync(backup)).Parts[0].Bytes;
-        await using var target = await ArchivedNode.StartAsync(partitions: 8);
+        await using var target = await Archiver.StartAsync(partitions: 8);
 
         await target.Client.Backups.RestoreAsync(backup);
 
@@ -72,7 +72,7 @@ public sealed class ParallelRestoreTests
     public async Task Partitions_that_the_backup_would_overfill_are_split_before_the_first_piece(int splitMegabytes, int fewest, int most)
     {
         var backup = await BackupAsync(partitions: 4);
-        await using var target = await ArchivedNode.StartAsync(partitions: 1, options => options.SplitMegabytes = splitMegabytes);
+        await using var target = await Archiver.StartAsync(partitions: 1, options => options.SplitMegabytes = splitMegabytes);
 
         Assert.False(await target.TryRestoreAsync(backup, new(), reports: 1));
 
@@ -84,7 +84,7 @@ public sealed class ParallelRestoreTests
     [Fact]
     public async Task An_import_waits_for_a_partition_that_misses_its_deadline()
     {
-        await using var target = await ArchivedNode.StartAsync(partitions: 1);
+        await using var target = await Archiver.StartAsync(partitions: 1);
         var time = new JumpingTime();
         var options = new ActorClusterClientOptions { RequestTimeout = TimeSpan.FromSeconds(30), Time = time };
         await using var client = await ActorClusterClient.ConnectAsync([target.Node.Keyspace.Address], options);
@@ -108,17 +108,17 @@ public sealed class ParallelRestoreTests
 
     static async Task<MemoryPlace> BackupAsync(int partitions)
     {
-        await using var source = await ArchivedNode.StartAsync(partitions);
+        await using var source = await Archiver.StartAsync(partitions);
         await WriteKeysAsync(source);
         var backup = new MemoryPlace();
         await source.Client.Backups.TakeAsync(backup);
         return backup;
     }
 
-    static Task WriteKeysAsync(ArchivedNode node) =>
+    static Task WriteKeysAsync(Archiver node) =>
         Task.WhenAll(Enumerable.Range(0, Keys).Select(i => node.Client.Kv.WriteAsync(new KeyWrite($"key {i}", new byte[KeyBytes]))));
 
-    static async Task<ulong> StepsAsync(ArchivedNode node) => (await RestoreState.ReadAsync(node.Node.NewCaller(), Soon)).Latest.Number;
+    static async Task<ulong> StepsAsync(Archiver node) => (await RestoreState.ReadAsync(node.Node.NewCaller(), Soon)).Latest.Number;
 
-    static async Task AssertRestoredAsync(ArchivedNode node) => Assert.Equal(Keys, await node.Client.Kv.ScanAsync(new KeyQuery()).CountAsync());
+    static async Task AssertRestoredAsync(Archiver node) => Assert.Equal(Keys, await node.Client.Kv.ScanAsync(new KeyQuery()).CountAsync());
 }

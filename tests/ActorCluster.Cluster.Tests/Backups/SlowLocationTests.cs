@@ -17,7 +17,7 @@ public sealed class SlowLocationTests(ITestOutputHelper output)
     [LongFact("SLOW_LOCATION")]
     public async Task No_busy_partition_is_copied_in_full_twice()
     {
-        await using var node = await ArchivedNode.StartAsync(Partitions);
+        await using var node = await Archiver.StartAsync(Partitions);
         var place = new SlowPlace(node.Place);
         var writer = node.NewWriter(place);
         var (bases, rounds) = (new HashSet<string>(), new List<TimeSpan>());

@@ -24,7 +24,7 @@ public sealed class BusyGrainTests
                 // The busy grain also takes all the requests that the node allows.
                 node.Keyspace = node.Keyspace with { AttemptTimeout = WaitTimeout, MaxInFlight = 4500 };
             }).StartAsync();
-        await using var client = await ActorClusterClient.ConnectAsync([app.Node.System.Address], PushCluster.Patient);
+        await using var client = await ActorClusterClient.ConnectAsync([app.Node.System.Address], Bulletins.Patient);
         var grains = isNode ? app.Grains : client;
         await grains.Jar("first").Fill(1);
         var waiting = Enumerable.Range(0, busy * callsOfEach).Select(i => grains.Gate($"g{i % busy}").Pass()).ToList();

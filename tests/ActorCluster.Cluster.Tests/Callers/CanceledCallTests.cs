@@ -11,7 +11,7 @@ namespace ActorCluster.Cluster.Tests.Callers;
 /// <summary>What a call throws when its caller cancels it.</summary>
 public sealed class CanceledCallTests(CanceledCallTests.Application application) : IClassFixture<CanceledCallTests.Application>
 {
-    static readonly ActorClusterClientOptions Original = PushCluster.Patient with { OriginalExceptions = true };
+    static readonly ActorClusterClientOptions Original = Bulletins.Patient with { OriginalExceptions = true };
     static readonly TableShape<Row> Shape = new(row => row.Id);
     static readonly KeyedTopic Keyed = new("canceled") { Shards = 2 };
 
@@ -109,7 +109,7 @@ public sealed class CanceledCallTests(CanceledCallTests.Application application)
     [Fact]
     public async Task Without_the_option_keys_and_tables_throw_the_failure()
     {
-        await using var client = await ActorClusterClient.ConnectAsync([Node.System.Address], PushCluster.Patient);
+        await using var client = await ActorClusterClient.ConnectAsync([Node.System.Address], Bulletins.Patient);
         foreach (var operation in new[] { "key write", "item write", "transaction", "query" })
         {
             await Operations[operation](new(client, client.Kv, client.Tables), CancellationToken.None);

@@ -98,7 +98,7 @@ public sealed class RegistrationOrderTests
     {
         await using var node = await Create(_ => { }).StartAsync();
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddHostedService<ClientUser>().AddActorClusterClient([node.Node.System.Address], PushCluster.Patient);
+        builder.Services.AddHostedService<ClientUser>().AddActorClusterClient([node.Node.System.Address], Bulletins.Patient);
         await using (var app = new TestApplication(builder, builder.Build)) await app.Host.StartAsync();
 
         Assert.Equal((2, 3), (await node.Grains.Jar("client").Fill(0), await node.Node.Kv.AddAsync("client")));

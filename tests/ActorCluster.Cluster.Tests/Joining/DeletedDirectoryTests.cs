@@ -13,7 +13,7 @@ public sealed class DeletedDirectoryTests
     public async Task The_node_acknowledges_nothing_and_fails(bool writes)
     {
         if (OperatingSystem.IsWindows()) return; // Windows does not delete open files.
-        await using var cluster = await InProcessCluster.StartAsync(1);
+        await using var cluster = await new ClusterBuilder().StartAsync();
         using var end = new CancellationTokenSource(WaitTimeout);
         var node = cluster.Nodes[0];
         await UntilAsync(async () => await PutAsync() is null);

@@ -10,7 +10,7 @@ public sealed class OldDirectoryTests
     [Fact]
     public async Task An_old_copy_is_rejected_at_every_start_even_after_starts_that_reached_no_member()
     {
-        await using var cluster = await InProcessCluster.StartAsync(3, configure: options => options.Partitions = 1);
+        await using var cluster = await new ClusterBuilder(3).Partitions(1).StartAsync();
         var (directory, uid) = (cluster.DataDirectory(2), cluster.Nodes[2].Uid);
         await RestartAsync();
         await cluster.Nodes[2].StopAsync();
@@ -37,12 +37,12 @@ public sealed class OldDirectoryTests
         {
             await cluster.Nodes[2].StopAsync();
             var before = cluster.Nodes.Max(n => n.Membership.Current.View);
-            var node = cluster.Nodes[2] = await cluster.StartNodeAsync(2);
+            var node = await cluster.StartNodeAsync(2);
             await node.Joined.WaitAsync(Soon);
 
             // Only the record of a committed incarnation has a new view number.
             foreach (var observer in cluster.Nodes)
-                await InProcessCluster.KnowsAsync(observer, members => members.Find(uid)!.View > before);
+                await observer.KnowsAsync(members => members.Find(uid)!.View > before);
         }
 
         async Task AssertRejectedAsync()

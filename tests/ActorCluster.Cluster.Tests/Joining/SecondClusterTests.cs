@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 
 namespace ActorCluster.Cluster.Tests.Joining;
@@ -9,36 +8,33 @@ public sealed class SecondClusterTests
     [Fact]
     public async Task A_restored_cluster_serves_next_to_a_surviving_node_and_stops_once_the_older_cluster_has_a_quorum()
     {
-        await using var grown = await GrownCluster.StartAsync(3);
-        var backup = new BackupFolder(grown.Cluster.DataDirectory(0) + "-backup");
-        await using (var client = await ConnectAsync(grown.Nodes[0])) await client.Backups.TakeAsync(backup);
+        await using var grown = await Growth.FirstNode.StartAsync();
+        var id = await grown.GrowAsync(3);
+        var backup = new BackupFolder(grown.DataDirectory(0) + "-backup");
+        await using (var client = await grown.ConnectAsync(node: 0)) await client.Backups.TakeAsync(backup);
         await Task.WhenAll(grown.Nodes.Select(node => node.StopAsync()));
-        grown.Cluster.Wipe(0);
+        grown.Wipe(0);
 
-        var first = await grown.StartAgainAsync(0, listens: false);
+        var first = await grown.StartNodeAsync(0);
         await first.Joined.WaitAsync(Soon);
-        var survivor = await grown.StartAgainAsync(1);
+        var survivor = await grown.StartNodeAsync(1, Growth.Listening);
         await UntilAsync(() => survivor.Membership.Quarantined.Count > 0);
-        await using (var client = await ConnectAsync(first)) await client.Backups.RestoreAsync(backup);
-        Assert.Equal(GrownCluster.Value, await GrownCluster.ReadAsync(first));
-        grown.Nodes.Add(await grown.Cluster.StartNodeAsync(3));
-        await grown.Nodes[3].Joined.WaitAsync(Soon);
+        await using (var client = await grown.ConnectAsync(node: 0)) await client.Backups.RestoreAsync(backup);
+        Assert.Equal(Growth.Value, await Growth.ReadAsync(first));
+        await grown.AddNodeAsync(Growth.Listening);
         Assert.False(first.Failed.IsCompleted);
 
-        await grown.StartAgainAsync(2);
+        await grown.StartNodeAsync(2, Growth.Listening);
         foreach (var node in new[] { first, grown.Nodes[3] })
         {
             var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => node.Failed.WaitAsync(Soon));
-            Assert.Contains($"older cluster {grown.Id}", failure.Message, StringComparison.Ordinal);
+            Assert.Contains($"older cluster {id}", failure.Message, StringComparison.Ordinal);
             await node.StopAsync();
         }
 
         // A supervisor's restart must not serve the second cluster again, even for a moment.
-        var rejected = await Assert.ThrowsAnyAsync<Raft.Storage.StorageException>(() => grown.StartAgainAsync(0));
-        Assert.Contains($"older cluster {grown.Id}", rejected.Message, StringComparison.Ordinal);
-        Assert.Equal(GrownCluster.Value, await GrownCluster.ReadAsync(survivor));
+        var rejected = await Assert.ThrowsAnyAsync<Raft.Storage.StorageException>(() => grown.StartNodeAsync(0, Growth.Listening));
+        Assert.Contains($"older cluster {id}", rejected.Message, StringComparison.Ordinal);
+        Assert.Equal(Growth.Value, await Growth.ReadAsync(survivor));
     }
-
-    static Task<ActorClusterClient> ConnectAsync(ClusterNode node) =>
-        ActorClusterClient.ConnectAsync([node.System.Address], new() { RequestTimeout = WaitTimeout });
 }

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorCluster.Cluster.Tests.Observers;
 
 /// <summary>Observers of real clients and nodes.</summary>
-public sealed class ObserverTests(PushCluster shared) : IClassFixture<PushCluster>
+public sealed class ObserverTests(Bulletins shared) : IClassFixture<Bulletins>
 {
     ActorClusterClient Client => shared.Client;
 
@@ -43,7 +43,7 @@ public sealed class ObserverTests(PushCluster shared) : IClassFixture<PushCluste
     public async Task A_stuck_observer_blocks_nothing_and_its_drops_are_reported()
     {
         using var reports = new Reports();
-        await using var client = await ActorClusterClient.ConnectAsync(shared.Addresses, PushCluster.Patient with { Logs = reports });
+        await using var client = await ActorClusterClient.ConnectAsync(shared.Addresses, Bulletins.Patient with { Logs = reports });
         var resume = new TaskCompletionSource();
         var (bulletin, stuck, quick) = (client.Bulletin("stuck"), new BulletinReader { Result = resume.Task }, new BulletinReader());
         await bulletin.Watch([stuck.On(client), quick.On(client)]);
@@ -82,7 +82,7 @@ public sealed class ObserverTests(PushCluster shared) : IClassFixture<PushCluste
         await using var cluster = await StartAsync(1, time: time);
         using var relay = new TcpRelay(IPEndPoint.Parse(cluster.Addresses[0]));
         await using var client = await ActorClusterClient.ConnectAsync(
-            cluster.Addresses, PushCluster.Patient with { Via = new Dictionary<string, string> { [cluster.Addresses[0]] = relay.Address } });
+            cluster.Addresses, Bulletins.Patient with { Via = new Dictionary<string, string> { [cluster.Addresses[0]] = relay.Address } });
         var (bulletin, reader) = (cluster.Nodes[0].Grains.Bulletin("b"), new BulletinReader());
         await bulletin.Watch(reader.On(client));
         await bulletin.Post();
@@ -113,13 +113,13 @@ public sealed class ObserverTests(PushCluster shared) : IClassFixture<PushCluste
     public async Task Subscriptions_continue_after_a_node_stops_and_on_a_node_that_joins_later()
     {
         await using var cluster = await StartAsync(3);
-        await using var client = await ActorClusterClient.ConnectAsync([cluster.Addresses[0]], new() { RequestTimeout = WaitTimeout });
+        await using var client = await cluster.ConnectAsync(node: 0);
         var watched = Enumerable.Range(0, 24).Select(i => (Bulletin: client.Bulletin($"b{i / 2}"), Reader: new BulletinReader())).ToList();
         foreach (var (i, (bulletin, reader)) in watched.Index()) await bulletin.Watch(reader.On(i % 2 == 0 ? client : cluster.Nodes[1].Grains));
         await AllReceiveAsync();
 
         // Only the new node has this kind, so it hosts the grain.
-        cluster.Nodes.Add(await cluster.StartNodeAsync(3, kinds => kinds.Add<BulletinGrain>("late")));
+        await cluster.StartNodeAsync(3, node => node.Kinds(kinds => kinds.Add<BulletinGrain>("late")));
         watched.Add((client.Bulletin("b", "late"), new BulletinReader()));
         await UntilAsync(() => Record.ExceptionAsync(() => watched[^1].Bulletin.Watch(watched[^1].Reader.On(client))), error => error is null);
         await cluster.Nodes[0].StopAsync();
@@ -155,11 +155,12 @@ public sealed class ObserverTests(PushCluster shared) : IClassFixture<PushCluste
         File.Delete(secret);
 
         Task<ActorClusterClient> ConnectAsync(string? token) =>
-            ActorClusterClient.ConnectAsync(cluster.Addresses, PushCluster.Patient with { Token = token });
+            ActorClusterClient.ConnectAsync(cluster.Addresses, Bulletins.Patient with { Token = token });
     }
 
     static Task<InProcessCluster> StartAsync(int nodes, Action<ActorClusterOptions>? configure = null, TimeProvider? time = null) =>
-        InProcessCluster.StartAsync(nodes, kinds => kinds.Add<BulletinGrain>("bulletin").Add<BulletinGrain>("private"), configure, time);
+        new ClusterBuilder(nodes).Kinds(kinds => kinds.Add<BulletinGrain>("bulletin").Add<BulletinGrain>("private")).Clock(time).Options(configure)
+            .StartAsync();
 
     /// <summary>Posts until a new number arrives, because an election can lose one.</summary>
     static async Task ReceivesAsync(IBulletin bulletin, BulletinReader reader)

@@ -3,6 +3,7 @@ using ActorCluster.Cluster.Tests.Access;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
 
 namespace ActorCluster.Cluster.Tests.Reads;
@@ -163,32 +164,25 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
     [Fact]
     public async Task A_reader_gets_no_kept_reply_of_a_method_that_it_may_not_call()
     {
-        var cluster = new TokensCluster { Kinds = Shop.AddKinds };
-        await cluster.InitializeAsync();
-        try
+        await using var cluster = await GuardedApis.Description.Kinds(Shop.AddKinds).StartAsync();
+        await using var writer = await cluster.ConnectAsync(await cluster.CreateTokenAsync("writer", AccessRole.Writer), node: 0);
+        await using var reader = await cluster.ConnectAsync(await cluster.CreateTokenAsync("reader", AccessRole.Reader), node: 1);
+        await writer.Showcase(_identity).SetPrice(1);
+        foreach (var inFlight in (int[])[Few, Many])
         {
-            await using var writer = await cluster.ConnectAsync(0, "writer");
-            await using var reader = await cluster.ConnectAsync(1, "reader");
-            await writer.Showcase(_identity).SetPrice(1);
-            foreach (var inFlight in (int[])[Few, Many])
+            await RepeatAsync(inFlight, async () =>
             {
-                await RepeatAsync(inFlight, async () =>
-                {
-                    Assert.Equal((1, 1), (await writer.Showcase(_identity).PriceInOrder(), await reader.Showcase(_identity).Price()));
-                    await Assert.ThrowsAnyAsync<RequestFailedException>(() => reader.Showcase(_identity).PriceInOrder());
-                });
-            }
-        }
-        finally
-        {
-            await cluster.DisposeAsync();
+                Assert.Equal((1, 1), (await writer.Showcase(_identity).PriceInOrder(), await reader.Showcase(_identity).Price()));
+                await Assert.ThrowsAnyAsync<RequestFailedException>(() => reader.Showcase(_identity).PriceInOrder());
+            });
         }
     }
 
     [Fact]
     public async Task A_kept_reply_does_not_keep_its_ended_activation_alive()
     {
-        await using var cluster = await InProcessCluster.StartWithDefaultsAsync(1, partitions: 1, Shop.AddKinds, time: new TimeWithoutSweeps());
+        await using var cluster = await new ClusterBuilder().Partitions(1).DefaultShutdown().Kinds(Shop.AddKinds).Clock(new TimeWithoutSweeps())
+            .StartAsync();
         var node = cluster.Nodes[0];
         var showcase = node.Grains.Showcase(_identity);
         await showcase.SetPrice(1);
@@ -224,7 +218,7 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
     /// </summary>
     async Task ReadAsync(int inFlight, Func<IGrainCaller, Task> check)
     {
-        var nodes = shop.Nodes.OrderBy(node => FaultyCluster.Leads(node, _identity)).Select(IGrainCaller (node) => node.Grains);
+        var nodes = shop.Nodes.OrderBy(node => MemberFaults.Leads(node, _identity)).Select(IGrainCaller (node) => node.Grains);
         foreach (var caller in nodes.Append(Client)) await RepeatAsync(inFlight, () => check(caller));
     }
 
@@ -273,36 +267,19 @@ public sealed class KeptReplyTests(KeptReplyTests.Shop shop) : IClassFixture<Kep
             var partition = shop.Nodes[0].Keyspace.Map!.Find(_identity);
             var split = new ChangePartition { Partition = partition.Id, SplitAt = partition.FirstHash == hash ? hash + 1 : hash };
             await Client.Admin.ChangePartitionAsync(split, Soon);
-            await InProcessCluster.KnowsAsync(
-                shop.Nodes[0], members => members.Partitions!.Partitions.Any(next => next.FirstHash == split.SplitAt && next.CarriedBy == 0));
+            await shop.Nodes[0].KnowsAsync(
+                members => members.Partitions!.Partitions.Any(next => next.FirstHash == split.SplitAt && next.CarriedBy == 0));
             await Showcase.SetPrice(2);
         }
     }
 
-    public sealed class Shop : IAsyncLifetime
+    public sealed class Shop() : SharedCluster(new ClusterBuilder(3).Partitions(3).DefaultShutdown().Kinds(AddKinds)
+        .Connected(new() { RequestTimeout = WaitTimeout, AttemptTimeout = WaitTimeout }))
     {
-        InProcessCluster _cluster = null!;
-
-        public ActorClusterClient Client { get; private set; } = null!;
-
-        public IReadOnlyList<ClusterNode> Nodes => _cluster.Nodes;
-
         /// <summary>Gets a sum that every election changes.</summary>
         public long Terms => Nodes.SelectMany(node => node.Groups).Sum(group => (long)group.Status.Term);
 
         public static void AddKinds(GrainKinds kinds) => kinds.Add<ShowcaseGrain>("showcase").Add<WindowGrain>("window").Add<DoormanGrain>("doorman");
-
-        public async Task InitializeAsync()
-        {
-            _cluster = await InProcessCluster.StartWithDefaultsAsync(3, partitions: 3, AddKinds);
-            Client = await ActorClusterClient.ConnectAsync(_cluster.Addresses, new() { RequestTimeout = WaitTimeout, AttemptTimeout = WaitTimeout });
-        }
-
-        public async Task DisposeAsync()
-        {
-            await Client.DisposeAsync();
-            await _cluster.DisposeAsync();
-        }
     }
 
     /// <summary>The system clock, on which the budget never releases an unused reply. That would also release whatever the reply refers to.</summary>

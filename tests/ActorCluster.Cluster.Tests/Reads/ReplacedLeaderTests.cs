@@ -25,17 +25,17 @@ public sealed class ReplacedLeaderTests(ITestOutputHelper output)
     [MemberData(nameof(Sizes))]
     public async Task C10_A_replaced_leader_with_a_frozen_clock_serves_no_stale_read_to_a_busy_caller(int members, int replicas)
     {
-        await using var cluster = await FaultyCluster.StartAsync(members, replicas);
+        await using var cluster = await MemberFaults.StartAsync(members, replicas);
         using var load = new OdometerLoad();
         var readers = await ConnectReadersAsync(cluster);
-        await load.AdvanceAllAsync(cluster.Members[0].Grains);
+        await load.AdvanceAllAsync(cluster.Nodes[0].Grains);
         await Task.WhenAll(readers.Select(reader => load.ReadAsync(reader.Key, reader.Value, OdometerLoad.ReadsToResume)));
 
         var minority = await FindMinorityAsync(cluster, replicas);
         cluster.Freeze(minority);
         cluster.Separate(minority);
-        await load.AdvanceAllAsync(cluster.Members.Except(minority).First().Grains);
-        output.WriteLine($"{minority[0].Name} still believes that it leads: {FaultyCluster.Leads(minority[0], Identity)}");
+        await load.AdvanceAllAsync(cluster.Nodes.Except(minority).First().Grains);
+        output.WriteLine($"{minority[0].Name} still believes that it leads: {MemberFaults.Leads(minority[0], Identity)}");
 
         // The callers were idle, so they call the old leader first. Those outside the minority then find its successor.
         var reads = readers.ToDictionary(reader => reader.Key, reader => load.ReadAsync(reader.Key, reader.Value, 4 * OdometerLoad.InFlight));
@@ -53,10 +53,10 @@ public sealed class ReplacedLeaderTests(ITestOutputHelper output)
     [MemberData(nameof(Sizes))]
     public async Task C10_The_stamp_of_a_member_that_has_entered_a_later_term_confirms_no_read(int members, int replicas)
     {
-        await using var cluster = await FaultyCluster.StartAsync(members, replicas);
-        await AddAsync(cluster.Members[0]);
+        await using var cluster = await MemberFaults.StartAsync(members, replicas);
+        await AddAsync(cluster.Nodes[0]);
         var minority = await FindMinorityAsync(cluster, replicas);
-        var majority = cluster.Members.Except(minority).ToList();
+        var majority = cluster.Nodes.Except(minority).ToList();
         using var toLeader = new TcpRelay(IPEndPoint.Parse(minority[0].System.Address));
 
         // These reads give the leader its support, unless it has just lost an election on a busy machine.
@@ -88,7 +88,7 @@ public sealed class ReplacedLeaderTests(ITestOutputHelper output)
 
     async Task RunFaultsUnderLoadAsync(int members, int replicas)
     {
-        await using var cluster = await FaultyCluster.StartAsync(members, replicas);
+        await using var cluster = await MemberFaults.StartAsync(members, replicas);
         using var load = new OdometerLoad();
         load.StartWriter(await cluster.ConnectAsync());
         foreach (var (name, reader) in await ConnectReadersAsync(cluster)) load.StartReader(name, reader);
@@ -107,18 +107,18 @@ public sealed class ReplacedLeaderTests(ITestOutputHelper output)
         output.WriteLine($"{members} members with {replicas} replicas: {load.Summary}");
     }
 
-    static async Task<Dictionary<string, OdometerLoad.Reader>> ConnectReadersAsync(FaultyCluster cluster)
+    static async Task<Dictionary<string, OdometerLoad.Reader>> ConnectReadersAsync(MemberFaults cluster)
     {
-        var readers = cluster.Members.Append(await cluster.AddApplicationNodeAsync())
-            .ToDictionary(node => node.Name, node => OdometerLoad.ReaderOf(node.Grains));
+        var caller = await cluster.AddApplicationNodeAsync(node => node.RequestTimeout(WaitTimeout).Options(options => options.Application = "shop"));
+        var readers = cluster.Nodes.Append(caller).ToDictionary(node => node.Name, node => OdometerLoad.ReaderOf(node.Grains));
         readers.Add("the client", OdometerLoad.ReaderOf(await cluster.ConnectAsync()));
         return readers;
     }
 
     /// <summary>Returns the leader, followed by as many members as can stay with it. Their stamps remain valid, but are too few.</summary>
-    static async Task<List<ClusterNode>> FindMinorityAsync(FaultyCluster cluster, int replicas)
+    static async Task<List<ClusterNode>> FindMinorityAsync(MemberFaults cluster, int replicas)
     {
         var leader = await cluster.FindLeaderAsync(Identity);
-        return [leader, .. cluster.Members.Except([leader]).Take((replicas / 2) - 1)];
+        return [leader, .. cluster.Nodes.Except([leader]).Take((replicas / 2) - 1)];
     }
 }

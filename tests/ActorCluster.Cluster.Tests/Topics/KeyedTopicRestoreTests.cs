@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
@@ -23,7 +22,7 @@ public sealed class KeyedTopicRestoreTests : IDisposable
         ulong lostPosition;
         await using (var cluster = await StartAsync(partitions: 2))
         {
-            await using var client = await ConnectAsync(cluster);
+            await using var client = await cluster.ConnectAsync();
             await IngestAsync(client, ++rounds);
             var backup = client.Backups.TakeAsync(new BackupFolder(_folder));
             while (!backup.IsCompleted) await IngestAsync(client, ++rounds);
@@ -33,7 +32,7 @@ public sealed class KeyedTopicRestoreTests : IDisposable
         }
 
         await using var restored = await StartAsync(partitions: 3);
-        await using var again = await ConnectAsync(restored);
+        await using var again = await restored.ConnectAsync();
         await again.Backups.RestoreAsync(new BackupFolder(_folder));
         Assert.InRange((await again.PublishAsync(Topic, "other", new CounterAdd())).Position, lostPosition + 1, ulong.MaxValue);
         await IngestAsync(again, rounds);
@@ -50,10 +49,7 @@ public sealed class KeyedTopicRestoreTests : IDisposable
     }
 
     static Task<InProcessCluster> StartAsync(int partitions) =>
-        InProcessCluster.StartAsync(1, kinds => kinds.Add<SumGrain>("sum"), options => options.Partitions = partitions);
-
-    static Task<ActorClusterClient> ConnectAsync(InProcessCluster cluster) =>
-        ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        new ClusterBuilder().Partitions(partitions).Kinds(kinds => kinds.Add<SumGrain>("sum")).StartAsync();
 
     sealed class SumGrain : ReplicatedGrain<CounterState>
     {

@@ -11,7 +11,7 @@ using Google.Protobuf;
 namespace ActorCluster.Cluster.Tests.Topics;
 
 /// <summary>Topics whose events are C# records.</summary>
-public sealed class RecordTopicTests(PushCluster cluster) : IClassFixture<PushCluster>
+public sealed class RecordTopicTests(Bulletins cluster) : IClassFixture<Bulletins>
 {
     ActorClusterClient Client => cluster.Client;
 

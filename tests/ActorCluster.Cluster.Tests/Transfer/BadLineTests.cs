@@ -3,7 +3,7 @@ using ActorCluster.Calls.Transfer;
 namespace ActorCluster.Cluster.Tests.Transfer;
 
 /// <summary>The inputs use apostrophes for quotation marks.</summary>
-public sealed class BadLineTests(TransferNode node) : IClassFixture<TransferNode>
+public sealed class BadLineTests(TransferKinds node) : IClassFixture<TransferKinds>
 {
     const string Reminder = "'name':'r','method':'/IShelf/Clear','due':'2100-01-01T00:00:00Z'";
 

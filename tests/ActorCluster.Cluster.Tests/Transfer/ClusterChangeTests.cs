@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Protocol.Admin;
 
 namespace ActorCluster.Cluster.Tests.Transfer;
@@ -9,9 +8,10 @@ public sealed class ClusterChangeTests
     [Fact]
     public async Task Splits_and_merges_lose_and_repeat_nothing()
     {
-        await using var cluster = await InProcessCluster.StartWithDefaultsAsync(1, partitions: 1, kinds => kinds.Add<ShelfGrain>("shelf"));
-        await using var client = await ConnectAsync(cluster);
-        await using var admin = await ConnectAsync(cluster);
+        await using var cluster = await new ClusterBuilder().Partitions(1).DefaultShutdown().Kinds(kinds => kinds.Add<ShelfGrain>("shelf"))
+            .StartAsync();
+        await using var client = await cluster.ConnectAsync(node: 0);
+        await using var admin = await cluster.ConnectAsync(node: 0);
         await client.FillAsync("a");
         var text = await client.ExportAsync("shelf") + Lines.Many("shelf", 4000);
         await client.Shelf("a").Delete();
@@ -32,7 +32,7 @@ public sealed class ClusterChangeTests
         async Task ChangeAsync(ChangePartition change)
         {
             var version = (await admin.Admin.ChangePartitionAsync(change, Soon)).MapVersion;
-            await InProcessCluster.KnowsAsync(cluster.Nodes[0], members => members.Partitions is { } map && map.Version > version
+            await cluster.Nodes[0].KnowsAsync(members => members.Partitions is { } map && map.Version > version
                 && map.Partitions.All(partition => partition is { CarriedBy: 0, Holders.Count: 0, TakesNext: false }));
         }
     }
@@ -40,9 +40,9 @@ public sealed class ClusterChangeTests
     [Fact]
     public async Task An_import_survives_a_stopped_node_and_leaders_that_lack_the_kind()
     {
-        var started = 0;
-        await using var cluster = await InProcessCluster.StartAsync(3, kinds => _ = started++ == 0 ? kinds.Add<ShelfGrain>("shelf") : kinds);
-        await using var client = await ConnectAsync(cluster);
+        await using var cluster = await new ClusterBuilder(3).Node(0, node => node.Kinds(kinds => kinds.Add<ShelfGrain>("shelf")))
+            .StartAsync();
+        await using var client = await cluster.ConnectAsync(node: 0);
         var text = Lines.Many("shelf", 8000);
         var input = new PausingStream(text, text.Length - 70_000, () => cluster.Nodes[2].DisposeAsync().AsTask());
 
@@ -51,7 +51,4 @@ public sealed class ClusterChangeTests
         Assert.True(input.HasPaused);
         Assert.Equal(text, await client.ExportAsync("shelf"));
     }
-
-    static Task<ActorClusterClient> ConnectAsync(InProcessCluster cluster) =>
-        ActorClusterClient.ConnectAsync([cluster.Addresses[0]], new() { RequestTimeout = WaitTimeout });
 }

@@ -6,7 +6,7 @@ using Spectre.Console;
 namespace ActorCluster.Cluster.Tests.Transfer;
 
 /// <summary>Exports and imports through actorctl and the HTTP API.</summary>
-public sealed class EndpointTests(TransferNode node) : IClassFixture<TransferNode>
+public sealed class EndpointTests(TransferKinds node) : IClassFixture<TransferKinds>
 {
     readonly string _kind = node.NewKind();
 
@@ -115,13 +115,13 @@ public sealed class EndpointTests(TransferNode node) : IClassFixture<TransferNod
     {
         var text = Lines.Many(_kind, 3);
         const string created = """{"created":3,"replaced":0,"skipped":0,"warnings":[]}""";
-        Assert.Equal(created, (await node.HttpAsync($"{_kind}/import?dry-run", text)).Body.Trim());
-        Assert.Equal(created, (await node.HttpAsync($"{_kind}/import", text)).Body.Trim());
-        Assert.Equal(HttpStatusCode.BadRequest, (await node.HttpAsync($"{_kind}/import", text)).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await node.HttpAsync($"{_kind}/import?existing=merge", text)).Status);
-        Assert.Contains("\"skipped\":3", (await node.HttpAsync($"{_kind}/import?existing=skip", text)).Body);
-        Assert.Equal((HttpStatusCode.OK, Lines.Of(_kind, "g000002", 2)), await node.HttpAsync($"{_kind}/export?after=g000001"));
-        Assert.Equal(HttpStatusCode.NotFound, (await node.HttpAsync("shelv/export")).Status);
+        Assert.Equal(created, (await node.KindsApiAsync($"{_kind}/import?dry-run", text)).Body.Trim());
+        Assert.Equal(created, (await node.KindsApiAsync($"{_kind}/import", text)).Body.Trim());
+        Assert.Equal(HttpStatusCode.BadRequest, (await node.KindsApiAsync($"{_kind}/import", text)).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await node.KindsApiAsync($"{_kind}/import?existing=merge", text)).Status);
+        Assert.Contains("\"skipped\":3", (await node.KindsApiAsync($"{_kind}/import?existing=skip", text)).Body);
+        Assert.Equal((HttpStatusCode.OK, Lines.Of(_kind, "g000002", 2)), await node.KindsApiAsync($"{_kind}/export?after=g000001"));
+        Assert.Equal(HttpStatusCode.NotFound, (await node.KindsApiAsync("shelv/export")).Status);
         await AuditedAsync($"import grains of kind '{_kind}'", $"export grains of kind '{_kind}'");
     }
 
@@ -135,9 +135,9 @@ public sealed class EndpointTests(TransferNode node) : IClassFixture<TransferNod
         Assert.Equal(0, (await node.RunAsync(["export", "shelf"], token: "limited")).Code);
         Assert.Contains("it is limited", (await node.RunAsync(["export", _kind], token: "limited")).Errors);
         Assert.Contains("not an operator", (await node.RunAsync(["import", "shelf"], Lines.Many("shelf", 1).Utf8(), "limited")).Errors);
-        Assert.Equal(HttpStatusCode.OK, (await node.HttpAsync("shelf/export", token: "limited")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await node.HttpAsync($"{_kind}/export", token: "limited")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await node.HttpAsync("shelf/import", Lines.Many("shelf", 1), "limited")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await node.KindsApiAsync("shelf/export", token: "limited")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await node.KindsApiAsync($"{_kind}/export", token: "limited")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await node.KindsApiAsync("shelf/import", Lines.Many("shelf", 1), "limited")).Status);
     }
 
     Task AuditedAsync(params string[] actions) => UntilAsync(

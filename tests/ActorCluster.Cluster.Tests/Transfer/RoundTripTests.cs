@@ -5,7 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Cluster.Tests.Transfer;
 
 /// <summary>An export followed by an import restores a grain, even while that grain is in use.</summary>
-public sealed class RoundTripTests(TransferNode node) : IClassFixture<TransferNode>
+public sealed class RoundTripTests(TransferKinds node) : IClassFixture<TransferKinds>
 {
     static readonly GrainImportOptions SinglePass = Lines.Replace with { SinglePass = true };
 

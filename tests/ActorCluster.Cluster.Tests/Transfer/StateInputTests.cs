@@ -5,7 +5,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Cluster.Tests.Transfer;
 
 /// <summary>Replacing and importing a state follow the same rules. The inputs use apostrophes for quotation marks.</summary>
-public sealed class StateInputTests(TransferNode node) : IClassFixture<TransferNode>
+public sealed class StateInputTests(TransferKinds node) : IClassFixture<TransferKinds>
 {
     const string Kind = "delivery";
 
@@ -48,7 +48,7 @@ public sealed class StateInputTests(TransferNode node) : IClassFixture<TransferN
     [Fact]
     public async Task A_null_that_the_application_stored_can_be_imported_and_survives_an_edit()
     {
-        Assert.Equal(HttpStatusCode.OK, (await node.HttpAsync($"{Kind}/import?allow-null=true&dry-run=true", LineOf("{'Stops':null}"))).Status);
+        Assert.Equal(HttpStatusCode.OK, (await node.KindsApiAsync($"{Kind}/import?allow-null=true&dry-run=true", LineOf("{'Stops':null}"))).Status);
         Assert.Equal(0, (await node.RunAsync(["import", Kind, "--allow-null"], LineOf("{'Stops':null}").Utf8())).Code);
         await ReplaceAsync("{'Stage':1,'Stops':null}");
         Assert.Contains(Json("'Stage':1,'Stops':null"), await StateAsync());
@@ -61,13 +61,13 @@ public sealed class StateInputTests(TransferNode node) : IClassFixture<TransferN
         var stored = await StateAsync();
         foreach (var path in (string[])[$"grains/{_identity}?", $"grains/{_identity}/state?", $"grains?prefix={_identity}&state=true&"])
         {
-            Assert.Contains(stored, (await node.HttpAsync($"{Kind}/{path}")).Body);
+            Assert.Contains(stored, (await node.KindsApiAsync($"{Kind}/{path}")).Body);
             Assert.Contains(
                 Json("'Stage':'Shipped','Stops':[],'Routes':{'a':['Open',null,7]},'Share':'Read, Delete'"),
-                (await node.HttpAsync($"{Kind}/{path}enum-names=true")).Body);
+                (await node.KindsApiAsync($"{Kind}/{path}enum-names=true")).Body);
         }
 
-        await ReplaceAsync((await node.HttpAsync($"{Kind}/grains/{_identity}/state?enum-names=true")).Body);
+        await ReplaceAsync((await node.KindsApiAsync($"{Kind}/grains/{_identity}/state?enum-names=true")).Body);
         Assert.Equal(stored, await StateAsync());
     }
 

@@ -42,12 +42,12 @@ public sealed class GameTests
     [Fact]
     public async Task Adding_a_node_and_splitting_a_partition_reset_no_game()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, BalanceQuickly);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Kinds(AddKinds).Options(BalanceQuickly).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var rounds = 0;
         await PlayRoundAsync();
 
-        cluster.Nodes.Add(await cluster.StartNodeAsync(1, AddKinds));
+        await cluster.StartNodeAsync(1);
         await UntilAsync(PlayRoundAsync, map => map.Partitions_.Any(partition => partition.LeaderName == "n2"));
         await UntilAsync(PlayRoundAsync, map => map.Partitions_.All(partition => partition.UnderWay.Length == 0));
         var moved = (await client.Admin.PartitionsAsync(Soon)).Partitions_.First(partition => partition.LeaderName == "n2");
@@ -75,7 +75,7 @@ public sealed class GameTests
     [Fact]
     public async Task A_client_converts_references_sends_its_context_and_catches_the_original_exception()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds);
+        await using var cluster = await new ClusterBuilder().Kinds(AddKinds).StartAsync();
         var options = new ActorClusterClientOptions { RequestTimeout = WaitTimeout, OriginalExceptions = true };
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, options);
         var spectated = client.SpectatedGame("a");
@@ -91,31 +91,18 @@ public sealed class GameTests
     [Fact]
     public async Task The_injected_callers_of_a_node_and_a_client_know_the_class_of_an_interface()
     {
-        var address = Ports.TakeAddress();
-        var server = Host.CreateEmptyApplicationBuilder(null);
-        server.Services.AddActorCluster(options =>
-        {
-            options.Name = "n1";
-            options.Listen = address;
-            options.Seeds = [address];
-            options.Expect = 1;
-            options.DataDirectory = ActorClusterOptions.InMemory;
-        }).AddGrain<GameGrain>();
-        using var node = server.Build();
-        await node.StartAsync(Soon);
-        await node.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(WaitTimeout);
+        await using var cluster = await new ClusterBuilder().InMemory().Partitions(new ActorClusterOptions().Partitions).DefaultTimeouts()
+            .Hosted(services => services.AddGrain<GameGrain>()).StartAsync();
         var caller = Host.CreateEmptyApplicationBuilder(null);
-        caller.Services.AddActorClusterClient([address]);
+        caller.Services.AddActorClusterClient([cluster.Address]);
         using var client = caller.Build();
         await client.StartAsync(Soon);
 
-        foreach (var grains in new[] { node, client }.Select(host => host.Services.GetRequiredService<IGrainCaller>()))
+        foreach (var grains in new[] { cluster.HostOf(cluster.Node), client }.Select(host => host.Services.GetRequiredService<IGrainCaller>()))
         {
             Assert.Equal(new GrainId("game", "a"), grains.SpectatedGame("a").GetGrainId());
             Assert.Equal<IGrain>(grains.Game("a"), grains.Once("key").SpectatedGame("a"));
         }
-
-        await node.StopAsync(Soon);
     }
 
     static void AddKinds(GrainKinds kinds) => kinds.Add<GameGrain>("game");

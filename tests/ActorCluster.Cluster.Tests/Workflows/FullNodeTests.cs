@@ -10,11 +10,11 @@ public sealed class FullNodeTests
     [Fact]
     public async Task Instances_and_their_children_are_terminated_over_HTTP_and_by_a_client()
     {
-        await using var node = await WorkflowNode.StartAsync();
+        await using var node = await WorkflowApi.StartAsync();
         string[] ids = ["http", "http-key", "client", "client-key"];
         foreach (var id in ids) await node.Grains.Workflow<Nesting>(id).StartAsync(1);
         await UntilCountAsync(node, WorkflowStatus.Running, 2 * ids.Length);
-        await node.CallAsync(AccessRole.Writer, "PUT /v1/kv/ballast", new string('x', WorkflowNode.PartitionBytes));
+        await node.CallAsync(AccessRole.Writer, "PUT /v1/kv/ballast", new string('x', WorkflowApi.PartitionBytes));
         await node.CallAsync(AccessRole.Writer, "POST /v1/workflows/nesting/new/start", "0").ReturnsAsync(503, "Overloaded");
 
         await node.CallAsync(AccessRole.Writer, "POST /v1/workflows/nesting/http/terminate", "").ReturnsAsync(200);
@@ -26,6 +26,6 @@ public sealed class FullNodeTests
         await UntilCountAsync(node, WorkflowStatus.Terminated, 2 * ids.Length);
     }
 
-    static Task UntilCountAsync(WorkflowNode node, WorkflowStatus status, int expected) =>
+    static Task UntilCountAsync(WorkflowApi node, WorkflowStatus status, int expected) =>
         UntilAsync(() => node.Grains.ListWorkflows("nesting", status).CountAsync().AsTask(), count => count == expected);
 }

@@ -46,10 +46,10 @@ public sealed class HiddenErrorTests(HiddenErrorTests.Failures failures) : IClas
     [InlineData($"GET /v1/kinds/{Kind}/grains/failed/state")]
     public async Task The_HTTP_API_hides_the_errors_of_a_workflow_only_from_a_reader(string request)
     {
-        var (status, body) = await failures.Node.CallAsync(AccessRole.Reader, request);
+        var (status, body) = await failures.CallAsync(AccessRole.Reader, request);
         Assert.Equal(200, status);
         Assert.DoesNotContain(Secret, body, StringComparison.Ordinal);
-        await failures.Node.CallAsync(AccessRole.Writer, request).ReturnsAsync(200, Secret);
+        await failures.CallAsync(AccessRole.Writer, request).ReturnsAsync(200, Secret);
     }
 
     [Theory]
@@ -57,7 +57,7 @@ public sealed class HiddenErrorTests(HiddenErrorTests.Failures failures) : IClas
     [InlineData(AccessRole.Writer, true)]
     public async Task A_client_sees_the_errors_of_a_workflow_unless_it_is_a_reader(AccessRole role, bool sees)
     {
-        await using var client = await failures.Node.ConnectAsync(role);
+        await using var client = await failures.ConnectAsync(role);
         var failed = await Assert.ThrowsAsync<WorkflowResultException>(() => client.Workflow<Leaking>("failed").GetResultAsync());
         var (stored, inspected) = (await client.Repair.InspectAsync(Kind, "failed"), await client.Repair.InspectAsync(Kind, "brief"));
         var listed = await client.ListGrains(Kind).WithPrefix("brief").WithState().SingleAsync();
@@ -84,7 +84,7 @@ public sealed class HiddenErrorTests(HiddenErrorTests.Failures failures) : IClas
     [InlineData(AccessRole.Writer, true)]
     public async Task A_client_gets_stack_traces_unless_it_is_a_reader(AccessRole role, bool sees)
     {
-        await using var client = await failures.Node.ConnectAsync(role);
+        await using var client = await failures.ConnectAsync(role);
         var fuse = client.Fuse("a");
         Func<Task>[] calls =
         [
@@ -133,13 +133,11 @@ public sealed class HiddenErrorTests(HiddenErrorTests.Failures failures) : IClas
         protected override Task OnActivateAsync(CancellationToken ct) => Identity == "broken" ? Blow() : Task.CompletedTask;
     }
 
-    public sealed class Failures : IAsyncLifetime
+    public sealed class Failures() : WorkflowApi(kinds => kinds.Add<FuseGrain>("fuse"), () => new Leaking())
     {
-        internal WorkflowNode Node { get; private set; } = null!;
-
-        public async Task InitializeAsync()
+        protected override async Task PrepareAsync()
         {
-            Node = await WorkflowNode.StartAsync(kinds => kinds.Add<FuseGrain>("fuse"), () => new Leaking());
+            await base.PrepareAsync();
             var (failed, retrying, brief) = (Of("failed"), Of("retrying"), Of("brief"));
             await failed.StartAsync(1);
             await retrying.StartAsync(2);
@@ -150,9 +148,7 @@ public sealed class HiddenErrorTests(HiddenErrorTests.Failures failures) : IClas
             await Assert.ThrowsAsync<WorkflowResultException>(() => failed.GetResultAsync());
             await UntilAsync(() => retrying.GetHistoryAsync(), history => history.ToJson().Contains(Secret, StringComparison.Ordinal));
 
-            IWorkflowHandle<Leaking> Of(string id) => Node.Grains.Workflow<Leaking>(id);
+            IWorkflowHandle<Leaking> Of(string id) => Grains.Workflow<Leaking>(id);
         }
-
-        public async Task DisposeAsync() => await Node.DisposeAsync();
     }
 }

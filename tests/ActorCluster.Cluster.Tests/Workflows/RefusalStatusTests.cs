@@ -13,7 +13,7 @@ public sealed class RefusalStatusTests
     public async Task A_rejection_without_a_cause_is_forbidden_whatever_it_says()
     {
         var filter = new Rejecting();
-        await using var node = await WorkflowNode.StartAsync(kinds => kinds.AddFilter(filter));
+        await using var node = await WorkflowApi.StartAsync(kinds => kinds.AddFilter(filter));
         foreach (var reason in new[] { "invalid tenant", "invalid input: no tenant", "workflow nesting/a belongs to another tenant" })
         {
             filter.Rejection = new GrainRefusedException(reason);
@@ -25,7 +25,7 @@ public sealed class RefusalStatusTests
     public async Task A_cause_selects_the_status_and_a_client_still_gets_Refused()
     {
         var filter = new Rejecting();
-        await using var node = await WorkflowNode.StartAsync(kinds => kinds.AddFilter(filter));
+        await using var node = await WorkflowApi.StartAsync(kinds => kinds.AddFilter(filter));
         await using var client = await node.ConnectAsync(AccessRole.Writer);
         foreach (var (cause, status) in new[] { (ErrorCode.InvalidArgument, 400), (ErrorCode.NotFound, 404), (ErrorCode.Conflict, 409) })
         {

@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Cluster.Tests.Workflows;
@@ -14,8 +13,8 @@ public sealed class StoppingNodeTests
     public async Task G7_A_running_step_is_neither_canceled_nor_started_again(int nodes)
     {
         var steps = new Steps();
-        await using var cluster = await InProcessCluster.StartAsync(nodes, kinds => kinds.AddWorkflows(() => new Slow(steps)));
-        await using var client = await ActorClusterClient.ConnectAsync([.. cluster.Addresses], new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder(nodes).Kinds(kinds => kinds.AddWorkflows(() => new Slow(steps))).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var deadline = Soon;
         while (cluster.Nodes.Sum(node => node.Keyspace.Led.Count(led => led.Partition.PreferredLeader == node.Uid)) < 4)
             await Task.Delay(10, deadline);

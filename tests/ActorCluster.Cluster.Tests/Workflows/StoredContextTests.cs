@@ -44,9 +44,9 @@ public sealed class StoredContextTests
         Assert.Contains(Secret, Encoding.Latin1.GetString(first.Value.Span), StringComparison.Ordinal);
     }
 
-    static async Task<WorkflowNode> StartAsync()
+    static async Task<WorkflowApi> StartAsync()
     {
-        var node = await WorkflowNode.StartAsync();
+        var node = await WorkflowApi.StartAsync();
         RequestContext.Set("password", Secret);
         await node.Grains.Workflow<Nesting>("a").StartAsync(0);
         return node;

@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Workflows;
 
@@ -13,13 +12,14 @@ public sealed class WorkflowsOnDiskTests
     public async Task Instances_in_files_are_listed_terminated_and_purged_after_a_restart()
     {
         var engine = new EagerRowEngine();
-        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, Configure, setup: (_, setup) => setup with { RowEngine = engine });
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Kinds(AddKinds).Setup(setup => setup with { RowEngine = engine }).Options(Configure)
+            .StartAsync();
+        await using var client = await cluster.ConnectAsync();
         await client.Workflow<Nesting>("top").StartAsync(Instances - 1);
         await UntilCountAsync(WorkflowStatus.Running);
         await UntilAsync(() => cluster.Nodes[0].Groups.Any(group => group.Status.SnapshotIndex > GrainsOnDisk.FlushEvery));
         await cluster.Nodes[0].DisposeAsync();
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0, AddKinds);
+        await cluster.StartNodeAsync(0);
         await UntilCountAsync(WorkflowStatus.Running);
         var readBefore = engine.RowsRead;
 

@@ -5,7 +5,7 @@ using OrleansShop;
 namespace ActorCluster.Cluster.Tests.Transfer.FromOrleans;
 
 /// <summary>A real Orleans silo writes to PostgreSQL, actorctl imports the rows, and the ported grains are called.</summary>
-public sealed class OrleansImportTests(TransferNode node) : IClassFixture<TransferNode>, IDisposable
+public sealed class OrleansImportTests(TransferKinds node) : IClassFixture<TransferKinds>, IDisposable
 {
     static readonly Guid Id = new("00112233-4455-6677-8899-aabbccddeeff");
     static readonly string Basket = typeof(BasketState).FullName!;

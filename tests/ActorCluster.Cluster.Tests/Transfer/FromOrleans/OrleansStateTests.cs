@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ActorCluster.Cluster.Tests.Transfer.FromOrleans;
 
 /// <summary>Every value that a silo stored reaches the ported state, or the import stops.</summary>
-public sealed class OrleansStateTests(TransferNode node, BankDatabase database) : IClassFixture<TransferNode>, IClassFixture<BankDatabase>
+public sealed class OrleansStateTests(TransferKinds node, BankDatabase database) : IClassFixture<TransferKinds>, IClassFixture<BankDatabase>
 {
     [PostgresFact]
     public async Task A_transactional_state_has_its_committed_value()

@@ -3,7 +3,7 @@ using ActorCluster.Client.Backups;
 
 namespace ActorCluster.Cluster.Tests.Transfer.Rewinds;
 
-public sealed class ConditionalImportTests(TransferNode node) : IClassFixture<TransferNode>
+public sealed class ConditionalImportTests(TransferKinds node) : IClassFixture<TransferKinds>
 {
     [Fact]
     public async Task An_export_with_versions_replaces_only_the_grains_that_have_not_changed_since()
@@ -36,9 +36,9 @@ public sealed class ConditionalImportTests(TransferNode node) : IClassFixture<Tr
         Assert.Equal(("b", new ActorClusterOptions().ApplicationVersion), (changed.Identity, changed.ChangedBy));
         Assert.Equal((2, 0), (await grains.ChangedBy("(import)").CountAsync(), await grains.ChangedBy("(import)").ChangedSince(last).CountAsync()));
         Assert.Equal(1, await node.Client.Query<ShelfState>(kind).Where(state => state.Total > 0).ChangedSince(last).CountAsync());
-        var (_, body) = await node.HttpAsync($"{kind}/grains?filter={Uri.EscapeDataString($"$changedAt < {last:O}")}");
+        var (_, body) = await node.KindsApiAsync($"{kind}/grains?filter={Uri.EscapeDataString($"$changedAt < {last:O}")}");
         Assert.Matches("""\[{"identity":"a",[^}]*"changedBy":"\(import\)"}]""", body);
-        Assert.Equal(HttpStatusCode.BadRequest, (await node.HttpAsync($"{kind}/grains?filter=$changed=1")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await node.KindsApiAsync($"{kind}/grains?filter=$changed=1")).Status);
     }
 
     [Fact]

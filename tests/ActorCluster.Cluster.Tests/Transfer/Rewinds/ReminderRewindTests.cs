@@ -9,7 +9,7 @@ public sealed class ReminderRewindTests
     public async Task A_rewound_workflow_continues()
     {
         var (began, release) = (NewGate(), NewGate());
-        await using var cluster = await DeployedCluster.StartAsync(
+        await using var cluster = await Rollout.StartAsync(
             more: kinds => kinds.AddWorkflows(new WorkflowOptions(), () => new GatedWorkflow(began, release.Task)));
         var run = cluster.Client.Workflow<GatedWorkflow>("w");
         await run.StartAsync("x");
@@ -31,7 +31,7 @@ public sealed class ReminderRewindTests
     [Fact]
     public async Task A_dry_run_shows_the_kept_reminders_and_a_second_rewind_restores_them_once()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var (client, idle, busy) = (cluster.Client, cluster.Client.Shelf("idle"), cluster.Client.Shelf("busy"));
         await Task.WhenAll(idle.Add(1), busy.Add(1), client.Shelf("plain").Add(1));
         var at = await cluster.BackedUpAsync();

@@ -7,7 +7,7 @@ public sealed class RewindAuditTests
     [Fact]
     public async Task Each_rewind_is_one_entry_that_names_its_grains()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         string[] identities = [.. Enumerable.Range(0, 20).Select(i => $"g{i}")];
         await AddAsync();
         var at = await cluster.BackedUpAsync();
@@ -31,7 +31,7 @@ public sealed class RewindAuditTests
     [Fact]
     public async Task A_rewind_that_leaves_grains_alone_records_that()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var (a, b) = (cluster.Client.Shelf("a"), cluster.Client.Shelf("b"));
         await Task.WhenAll(a.Add(1), b.Add(1));
         var at = await cluster.BackedUpAsync();
@@ -48,7 +48,7 @@ public sealed class RewindAuditTests
     [Fact]
     public async Task The_grains_of_topics_and_limits_are_not_rewound()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var at = await cluster.BackedUpAsync();
 
         foreach (var kind in (string[])["topic-shard", "topic-catalog"])
@@ -60,8 +60,8 @@ public sealed class RewindAuditTests
     [Fact]
     public async Task A_rewind_from_another_cluster_says_so_and_prompts_at_a_terminal()
     {
-        await using var other = await DeployedCluster.StartAsync();
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var other = await Rollout.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var shelf = cluster.Client.Shelf("a");
         await other.Client.Shelf("a").Add(7);
 

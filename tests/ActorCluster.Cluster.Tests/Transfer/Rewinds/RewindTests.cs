@@ -9,7 +9,7 @@ public sealed class RewindTests
     [Fact]
     public async Task The_changes_of_a_bad_release_are_undone_and_no_later_payment_is_lost()
     {
-        await using var cluster = await DeployedCluster.StartAsync(nodes: 3);
+        await using var cluster = await Rollout.StartAsync(nodes: 3);
         await AddAsync(0, 5000, 100);
         var at = await cluster.BackedUpAsync();
         await cluster.DeployAsync("2.0");
@@ -36,7 +36,7 @@ public sealed class RewindTests
     [Fact]
     public async Task Collections_return_with_the_state_and_reminders_on_request()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var client = cluster.Client;
         await client.Shelf("small").Furnish("old");
         await client.FillAsync("large");
@@ -62,7 +62,7 @@ public sealed class RewindTests
     [Fact]
     public async Task Created_grains_are_removed_and_deleted_ones_return_on_request()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var client = cluster.Client;
         await Task.WhenAll(client.Shelf("deleted").Add(1), client.Shelf("recreated").Add(2));
         var at = await cluster.BackedUpAsync();
@@ -83,7 +83,7 @@ public sealed class RewindTests
     [Fact]
     public async Task A_version_that_changed_nothing_is_an_error_that_names_the_others()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var at = await cluster.BackedUpAsync();
         await cluster.DeployAsync("2.0");
         await cluster.Client.Shelf("a").Add(1);
@@ -96,7 +96,7 @@ public sealed class RewindTests
     [Fact]
     public async Task A_turn_that_changes_no_data_is_no_conflict_and_the_rewind_is_audited_without_tokens()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         var (small, large) = (cluster.Client.Shelf("small"), cluster.Client.Shelf("large"));
         await small.Add(1);
         await cluster.Client.FillAsync("large");
@@ -116,7 +116,7 @@ public sealed class RewindTests
     [Fact]
     public async Task A_time_that_the_backup_does_not_cover_is_rejected()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         await cluster.Client.Shelf("a").Add(1);
         await cluster.BackedUpAsync();
         var later = PointInTime.Format(TimeProvider.System.GetUtcNow().AddSeconds(-1));
@@ -133,7 +133,7 @@ public sealed class RewindTests
     [Fact]
     public async Task A_large_grain_that_does_not_fit_twice_is_rejected_and_the_others_are_rewound()
     {
-        await using var cluster = await DeployedCluster.StartAsync(configure: options =>
+        await using var cluster = await Rollout.StartAsync(configure: options =>
         {
             options.Partitions = 1;
             options.Keyspace = options.Keyspace with { MaxPartitionBytes = 3 << 20 };
@@ -153,7 +153,7 @@ public sealed class RewindTests
     [Fact]
     public async Task A_rewind_of_a_protobuf_state_can_itself_be_undone()
     {
-        await using var cluster = await DeployedCluster.StartAsync();
+        await using var cluster = await Rollout.StartAsync();
         await AddAsync(1);
         var first = await cluster.BackedUpAsync();
         await AddAsync(1);

@@ -8,7 +8,7 @@ namespace ActorCluster.Cluster.Tests.Transfer.Rewinds;
 public sealed class UnfinishedRestoreTests : IAsyncLifetime
 {
     readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-");
-    DeployedCluster _cluster = null!;
+    Rollout _cluster = null!;
 
     ActorClusterClient Client => _cluster.Client;
 
@@ -16,7 +16,7 @@ public sealed class UnfinishedRestoreTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await DeployedCluster.StartAsync();
+        _cluster = await Rollout.StartAsync();
         await Client.Tables.CreateAsync<Note>("notes", note => note.Name);
         await Client.Shelf("a").Add(100);
         await Client.Backups.TakeAsync(Backup);
@@ -72,7 +72,7 @@ public sealed class UnfinishedRestoreTests : IAsyncLifetime
     [Fact]
     public async Task A_write_during_the_verification_counts_as_data_that_the_restore_overwrites()
     {
-        await using var empty = await DeployedCluster.StartAsync();
+        await using var empty = await Rollout.StartAsync();
         await using var before = await empty.Client.Backups.PlanRestoreAsync(Backup, null, null, default);
         Assert.False(before.Target.HasData);
 

@@ -8,7 +8,7 @@ public sealed class WorkflowRewindTests
     [Fact]
     public async Task An_instance_is_not_rewound_to_wait_for_a_signal_or_a_child_that_it_has_consumed()
     {
-        await using var cluster = await DeployedCluster.StartAsync(
+        await using var cluster = await Rollout.StartAsync(
             more: kinds => kinds.AddWorkflows(() => new ParentWorkflow(), () => new ApprovalWorkflow()));
         var parent = cluster.Client.Workflow<ParentWorkflow>("p");
         var beforeChild = await cluster.BackedUpAsync();

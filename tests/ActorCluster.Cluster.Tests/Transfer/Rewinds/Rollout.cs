@@ -1,5 +1,4 @@
 using ActorCluster.Cli;
-using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
 using Spectre.Console;
@@ -7,37 +6,28 @@ using Spectre.Console;
 namespace ActorCluster.Cluster.Tests.Transfer.Rewinds;
 
 /// <summary>A cluster with a continuous backup, to which a test deploys versions of its application.</summary>
-sealed class DeployedCluster(Action<ActorClusterOptions>? configure, Action<GrainKinds>? more) : IAsyncDisposable
+sealed class Rollout(ClusterBuilder builder) : InProcessCluster(builder)
 {
-    InProcessCluster _cluster = null!;
-    string _version = "1.0";
-
-    public ActorClusterClient Client { get; private set; } = null!;
-
-    public string Place { get; } = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+    public string Place => PathOf("backup");
 
     /// <summary>Gets or sets what the operator types at a prompt, or null for a script.</summary>
     public string? Typed { get; set; }
 
-    public static async Task<DeployedCluster> StartAsync(
-        int nodes = 1, Action<ActorClusterOptions>? configure = null, Action<GrainKinds>? more = null)
+    public static Task<Rollout> StartAsync(int nodes = 1, Action<ActorClusterOptions>? configure = null, Action<GrainKinds>? more = null)
     {
-        var deployed = new DeployedCluster(configure, more);
-        deployed._cluster = await InProcessCluster.StartAsync(nodes, deployed.AddKinds, deployed.Configure);
-        deployed.Client = await ActorClusterClient.ConnectAsync(deployed._cluster.Addresses, new() { RequestTimeout = WaitTimeout });
-        return deployed;
+        var rollout = new Rollout(new ClusterBuilder(nodes).Kinds((kinds => kinds.Add<ShelfGrain>("shelf")) + more).Connected());
+        var place = Directory.CreateDirectory(rollout.Place).FullName;
+        rollout.Builder = rollout.Builder
+            .Options(options => (options.ApplicationVersion, options.BackupTo, options.BackupInterval) = ("1.0", place, TimeSpan.FromSeconds(1)))
+            .Options(configure);
+        return StartAsync(rollout);
     }
 
     /// <summary>Restarts one node after the other with a version.</summary>
     public async Task DeployAsync(string version)
     {
-        _version = version;
-        for (var i = 0; i < _cluster.Nodes.Count; i++)
-        {
-            await _cluster.Nodes[i].DisposeAsync();
-            _cluster.Nodes[i] = await _cluster.StartNodeAsync(i, AddKinds);
-            await _cluster.Nodes[i].Joined.WaitAsync(WaitTimeout);
-        }
+        Builder = Builder.Options(options => options.ApplicationVersion = version);
+        for (var number = 0; number < Nodes.Count; number++) await RestartAsync(number);
     }
 
     /// <summary>Waits until the archive holds everything that was written, and returns the time.</summary>
@@ -66,31 +56,10 @@ sealed class DeployedCluster(Action<ActorClusterOptions>? configure, Action<Grai
     {
         using var text = new Terminal(whenSelected) { NewLine = "\n" };
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(text) });
-        string[] arguments = ["--seeds", _cluster.Addresses[0], .. command.Split(' ')];
+        string[] arguments = ["--seeds", Address, .. command.Split(' ')];
         using var input = new StringReader(Typed ?? "");
         var ctl = new ActorCtl(text, text, console, _ => null) { IsForPeople = false, CanPrompt = Typed is not null, Input = input };
         return (await ctl.RunAsync(arguments, Soon), text.ToString());
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await Client.DisposeAsync();
-        await _cluster.DisposeAsync();
-        Directory.Delete(Place, recursive: true);
-    }
-
-    void AddKinds(GrainKinds kinds)
-    {
-        kinds.Add<ShelfGrain>("shelf");
-        more?.Invoke(kinds);
-    }
-
-    void Configure(ActorClusterOptions options)
-    {
-        options.ApplicationVersion = _version;
-        options.BackupTo = Place;
-        options.BackupInterval = TimeSpan.FromSeconds(1);
-        configure?.Invoke(options);
     }
 
     sealed class Terminal(Func<Task>? whenSelected) : StringWriter

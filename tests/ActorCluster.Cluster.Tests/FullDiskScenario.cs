@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Keyspace;
 using ActorCluster.Membership;
@@ -15,44 +14,25 @@ using Google.Protobuf;
 namespace ActorCluster.Cluster.Tests;
 
 /// <summary>Three nodes with one partition whose keys are in row files, each on its own small disk. A fourth node has a large disk.</summary>
-sealed class SmallDiskCluster : IAsyncDisposable
+sealed class FullDiskScenario : InProcessCluster
 {
     const int Keys = 96;
     const string FullWarning = "its disk is full";
 
     readonly FillingDisk[] _disks = [new(), new(), new()];
     readonly Dictionary<string, ByteString?> _expected = [];
-    readonly HashSet<ClusterNode> _stopped = [];
     readonly Random _random = new(1);
-    InProcessCluster _cluster = null!;
 
-    public ActorClusterClient Client { get; private set; } = null!;
+    FullDiskScenario()
+        : base(new ClusterBuilder(3).Options(Configure).Connected()) =>
+        Builder = Builder.EachNode((number, node) =>
+            _disks.ElementAtOrDefault(number) is { } disk ? node.Files(disk).Options(options => options.DataDirectory = disk.DataDirectory) : node);
 
-    public string BackupDirectory => _cluster.DataDirectory(9);
+    public string BackupDirectory => DataDirectory(9);
 
-    public int Partitions => First.Membership.Current.Partitions!.Partitions.Count;
+    public int Partitions => Node.Membership.Current.Partitions!.Partitions.Count;
 
-    ClusterNode First => _cluster.Nodes[0];
-
-    IEnumerable<ClusterNode> Running => _cluster.Nodes.Except(_stopped);
-
-    public static async Task<SmallDiskCluster> StartAsync()
-    {
-        var cluster = new SmallDiskCluster();
-        cluster._cluster = await InProcessCluster.StartAsync(
-            3, configure: cluster.Configure, setup: (number, setup) => number < 3 ? setup with { Files = cluster._disks[number] } : setup);
-        cluster.Client = await ActorClusterClient.ConnectAsync([cluster.First.System.Address], new() { RequestTimeout = WaitTimeout });
-        await cluster.Client.Grains.CallAsync<CounterValue>("counter", "c", new CounterAdd { Amount = 7 }, Soon);
-        await cluster.WriteAllAsync();
-
-        // A new replica then needs the snapshot, because the log no longer has the first entries.
-        await cluster.UntilAllAsync(node => node.Keyspace.Replicas.All(replica =>
-        {
-            node.Raft.AskForSnapshot(replica.Partition.Group);
-            return replica.Group.Status is { FirstIndex: > Keys / 2 } status && status.SnapshotIndex == status.LastIndex;
-        }));
-        return cluster;
-    }
+    public static Task<FullDiskScenario> StartAsync() => StartAsync(new FullDiskScenario());
 
     public void Fill()
     {
@@ -99,13 +79,13 @@ sealed class SmallDiskCluster : IAsyncDisposable
             Assert.Equal(value, reply.Found ? reply.Value : null);
         }
 
-        Assert.Equal(7, (await First.Grains.CallAsync<CounterValue>("counter", "c", new CounterGet(), Soon)).Value);
+        Assert.Equal(7, (await Node.Grains.CallAsync<CounterValue>("counter", "c", new CounterGet(), Soon)).Value);
     }
 
     public Task FailsSnapshotAsync() => UntilAllAsync(node =>
     {
         foreach (var replica in node.Keyspace.Replicas) node.Raft.AskForSnapshot(replica.Partition.Group);
-        return _disks[_cluster.Nodes.IndexOf(node)].HasFailedSnapshot;
+        return _disks[Nodes.IndexOf(node)].HasFailedSnapshot;
     });
 
     /// <summary>Requests a change, and waits until it has ended with a number of partitions.</summary>
@@ -118,60 +98,70 @@ sealed class SmallDiskCluster : IAsyncDisposable
     /// <summary>Plans a merge without the checks of a request, as for idle partitions, and waits until it has ended either way.</summary>
     public async Task MergeAsCoordinatorAsync()
     {
-        var map = First.Membership.Current.Partitions!;
+        var map = Node.Membership.Current.Partitions!;
         var command = new PartitionMapCommand { Merge = new PlanMerge { Generation = map.Partitions[0].Generation } };
         var result = await UntilAsync(
-            () => Task.WhenAll(_cluster.Nodes.Select(node => node.Membership.ProposeAsync(PartitionMapPart.PartName, command, Soon))),
+            () => Task.WhenAll(Nodes.Select(node => node.Membership.ProposeAsync(PartitionMapPart.PartName, command, Soon))),
             results => results.Any(one => one.Value is CoordinatorResult));
         var planned = Assert.IsType<PartitionMapReply>(result.Select(one => one.Value).OfType<CoordinatorResult>().First().Reply);
         Assert.Null(planned.Failure);
         await UntilAllAsync(node => node.Membership.Current.Partitions is { } now && now.Version > planned.Version && IsSettled(now));
     }
 
-    public async Task AddNodeAsync()
+    public async Task AddLargeNodeAsync()
     {
-        _cluster.Nodes.Add(await _cluster.StartNodeAsync(3));
+        await StartNodeAsync(3);
         await UntilAllAsync(node => node.Joined.IsCompleted && node.Members().Members_.Any(member => member.Name == "n4"));
     }
 
     public Task HasReplicaAsync(int number) => UntilAllAsync(node => node.Membership.Current.Partitions!.Partitions
-        .All(partition => partition.Holders.Count == 0 && partition.Replicas.Contains(_cluster.Nodes[number].Uid.Value)));
+        .All(partition => partition.Holders.Count == 0 && partition.Replicas.Contains(Nodes[number].Uid.Value)));
 
-    public async Task StopAsync(int number)
+    public async Task LoseNodeAsync(int number)
     {
-        _stopped.Add(_cluster.Nodes[number]);
-        await _cluster.Nodes[number].StopAsync();
+        await StopAsync(Nodes[number]);
         await UntilAllAsync(node => !HealthOf(node).IsWhole);
     }
 
     /// <summary>Restarts all nodes. Whatever space their stop has freed is taken before they start.</summary>
     public async Task RestartAllAsync()
     {
-        await Task.WhenAll(_cluster.Nodes.Select(node => node.StopAsync()));
+        await Task.WhenAll(Nodes.Select(node => node.StopAsync()));
         Fill();
-        for (var number = 0; number < _disks.Length; number++) _cluster.Nodes[number] = await _cluster.StartNodeAsync(number);
+        for (var number = 0; number < _disks.Length; number++) await StartNodeAsync(number);
         await UntilAllAsync(node => node.Joined.IsCompleted && HealthOf(node).IsReady);
     }
 
     public Task IsHealthyAsync() => UntilAllAsync(node =>
         HealthOf(node) is { IsWhole: true } && !node.Warnings.Any(warning => warning.Contains(FullWarning, StringComparison.Ordinal)));
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        var failures = _cluster.Nodes.Select(node => node.Failed.Exception).OfType<Exception>().ToList();
-        await Client.DisposeAsync();
-        await _cluster.DisposeAsync();
+        var failures = Nodes.Select(node => node.Failed.Exception).OfType<Exception>().ToList();
+        await base.DisposeAsync();
         foreach (var disk in _disks) disk.Dispose();
         if (failures.Count > 0) throw new AggregateException("A node has ended.", failures);
+    }
+
+    protected override async Task PrepareAsync()
+    {
+        await Client.Grains.CallAsync<CounterValue>("counter", "c", new CounterAdd { Amount = 7 }, Soon);
+        await WriteAllAsync();
+
+        // A new replica then needs the snapshot, because the log no longer has the first entries.
+        await UntilAllAsync(node => node.Keyspace.Replicas.All(replica =>
+        {
+            node.Raft.AskForSnapshot(replica.Partition.Group);
+            return replica.Group.Status is { FirstIndex: > Keys / 2 } status && status.SnapshotIndex == status.LastIndex;
+        }));
     }
 
     static bool IsSettled(PartitionMap map) => map.Partitions.All(partition => partition is { CarriedBy: 0, Holders.Count: 0, TakesNext: false });
 
     static HealthReport HealthOf(ClusterNode node) => new NodeHealth(node.Name, new NodeOperations(node)).Report();
 
-    void Configure(ActorClusterOptions options)
+    static void Configure(ActorClusterOptions options)
     {
-        if (_disks.ElementAtOrDefault(options.Name[1] - '1') is { } disk) options.DataDirectory = disk.DataDirectory;
         (options.Partitions, options.KeysOn, options.SnapshotEntries) = (1, StatePlace.Disk, Keys);
         options.PlacementInterval = TimeSpan.FromMilliseconds(100);
         options.Log = new NodeLogOptions(SegmentBytes: 2 * 1024 * 1024);
@@ -192,7 +182,7 @@ sealed class SmallDiskCluster : IAsyncDisposable
         return failure;
     }
 
-    async Task<KvReply> ExecuteAsync(string key, KvRequest request) => await First.Kv.ExecuteAsync(key, request, Soon);
+    async Task<KvReply> ExecuteAsync(string key, KvRequest request) => await Node.Kv.ExecuteAsync(key, request, Soon);
 
     sealed class FillingDisk() : FileSystemDecorator(OsFileSystem.Instance), IDisposable
     {

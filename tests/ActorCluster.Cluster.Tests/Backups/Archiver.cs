@@ -1,33 +1,23 @@
-using ActorCluster.Client;
 using ActorCluster.Client.Backups;
-using ActorCluster.Grains;
 using ActorCluster.Membership;
 using ActorCluster.Testing.Backups;
 
 namespace ActorCluster.Cluster.Tests.Backups;
 
 /// <summary>A node whose continuous backup gets a point whenever the test requests one.</summary>
-sealed class ArchivedNode(InProcessCluster cluster, ActorClusterClient client) : IAsyncDisposable
+sealed class Archiver(ClusterBuilder builder) : InProcessCluster(builder)
 {
-    public ActorClusterClient Client => client;
-
-    public ClusterNode Node => cluster.Nodes[0];
-
     public MemoryPlace Place { get; } = new();
 
     public Archive Archive => new(Place);
 
     public ArchiveWriter Writer { get => field ??= NewWriter(Place); set; }
 
-    public static async Task<ArchivedNode> StartAsync(int partitions = 2, Action<ActorClusterOptions>? configure = null)
+    public static Task<Archiver> StartAsync(int partitions = 2, Action<ActorClusterOptions>? configure = null)
     {
-        var cluster = await InProcessCluster.StartAsync(1, AddKinds, options =>
-        {
-            (options.Partitions, options.Keyspace) = (partitions, options.Keyspace with { TracksChanges = true });
-            if (configure is null) options.DataDirectory = ActorClusterOptions.InMemory;
-            else configure(options);
-        });
-        return new(cluster, await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout }));
+        var builder = new ClusterBuilder().Partitions(partitions).Kinds(kinds => kinds.Add<TellerGrain>("teller")).Connected()
+            .Options(options => options.Keyspace = options.Keyspace with { TracksChanges = true });
+        return StartAsync(new Archiver(configure is null ? builder.InMemory() : builder.Options(configure)));
     }
 
     public ArchiveWriter NewWriter(IArchivePlace place) => new(new Archive(place), Node.NewCaller(), Node.Membership.ClusterId, TimeSpan.FromDays(1));
@@ -55,7 +45,7 @@ sealed class ArchivedNode(InProcessCluster cluster, ActorClusterClient client) :
     {
         try
         {
-            await client.Backups.RestoreWithOptionsAsync(place, options, new Interruption(reports));
+            await Client.Backups.RestoreWithOptionsAsync(place, options, new Interruption(reports));
             return true;
         }
         catch (OperationCanceledException)
@@ -66,19 +56,9 @@ sealed class ArchivedNode(InProcessCluster cluster, ActorClusterClient client) :
 
     public async Task RestartAsync()
     {
-        await Node.StopAsync();
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0, AddKinds);
-        await Node.Joined;
+        await RestartAsync(0);
         Writer = NewWriter(Place);
     }
-
-    public async ValueTask DisposeAsync()
-    {
-        await client.DisposeAsync();
-        await cluster.DisposeAsync();
-    }
-
-    static void AddKinds(GrainKinds kinds) => kinds.Add<TellerGrain>("teller");
 
     sealed class Interruption(int reports) : IProgress<BackupProgress>
     {
