@@ -6,8 +6,8 @@ using Service = ActorCluster.Protocol.V1;
 namespace ActorCluster.Node.Tests;
 
 /// <summary>A node without tokens rejects web pages of other origins on every listener.</summary>
-[Collection(nameof(LoopbackNode))]
-public sealed class CrossOriginTests(LoopbackNode node)
+[Collection(nameof(OpenListeners))]
+public sealed class CrossOriginTests(OpenListeners node)
 {
     const string Foreign = "Origin: http://other.example";
     const string Setting = "AllowedOrigins";
@@ -47,7 +47,7 @@ public sealed class CrossOriginTests(LoopbackNode node)
             ["Origin: null"],
             [$"Origin: http://127.0.0.1:{own.Port + 1}"],
             [$"Origin: https://{own.Authority}", "Sec-Fetch-Site: cross-site"],
-            [$"Origin: {LoopbackNode.AllowedOrigin}:8443"],
+            [$"Origin: {OpenListeners.AllowedOrigin}:8443"],
             [Foreign, "X-Forwarded-Host: other.example", "X-Dashboard-Url: http://other.example/"],
             ["Host: rebound.example"],
             ["Host: localhost.rebound.example"],
@@ -65,9 +65,9 @@ public sealed class CrossOriginTests(LoopbackNode node)
             [],
             [$"Origin: http://{node[listener].BaseAddress!.Authority}"],
             ["Origin: https://proxy.example", "Sec-Fetch-Site: same-origin"],
-            [$"Origin: {LoopbackNode.AllowedOrigin}"],
-            ["Host: dashboard.example", $"Origin: {LoopbackNode.AllowedOrigin}"],
-            [$"Host: {LoopbackNode.AllowedHost}:81"],
+            [$"Origin: {OpenListeners.AllowedOrigin}"],
+            ["Host: dashboard.example", $"Origin: {OpenListeners.AllowedOrigin}"],
+            [$"Host: {OpenListeners.AllowedHost}:81"],
             ["Host: LOCALHOST:1"],
             ["Host: app.localhost"],
             ["Host: [::1]:8080"],

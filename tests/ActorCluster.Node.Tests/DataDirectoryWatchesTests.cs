@@ -22,7 +22,7 @@ public sealed class DataDirectoryWatchesTests : IDisposable
         var pages = Directory.CreateDirectory(Path.Combine(_root, "pages")).FullName;
         var builder = Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = _root });
         builder.Configuration.AddJsonFile("appsettings.json", optional: true, reloadOnChange: true);
-        builder.Services.AddActorCluster(RunningNode.Alone("n1", data).CopyTo);
+        builder.Services.AddActorCluster(ClusterBuilder.LoneOptions(data).CopyTo);
         using var host = builder.Build();
 
         // This watcher receives the same events as the configuration's, and reports them in order.

@@ -6,8 +6,8 @@ using Service = ActorCluster.Protocol.V1.Grains;
 
 namespace ActorCluster.Node.Tests;
 
-[Collection(nameof(LoopbackNode))]
-public sealed class GrpcTracingTests(LoopbackNode node)
+[Collection(nameof(OpenListeners))]
+public sealed class GrpcTracingTests(OpenListeners node)
 {
     [Fact]
     public async Task A_grain_call_continues_the_trace_of_its_gRPC_caller()

@@ -79,7 +79,7 @@ public sealed class HostApplicationTests
     static IHost Build(Action<IServiceCollection> configure, string data = ActorClusterOptions.InMemory)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        var options = RunningNode.Alone("n1", data);
+        var options = ClusterBuilder.LoneOptions(data);
         options.RequestTimeout = TimeSpan.FromMinutes(1);
         configure(builder.Services.AddActorCluster(options.CopyTo));
         return builder.Build();

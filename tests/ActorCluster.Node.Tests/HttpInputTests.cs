@@ -7,8 +7,8 @@ using Service = ActorCluster.Protocol.V1;
 namespace ActorCluster.Node.Tests;
 
 /// <summary>The HTTP and gRPC APIs understand a request completely or reject it. They never ignore or alter a part of it.</summary>
-[Collection(nameof(LoopbackNode))]
-public sealed class HttpInputTests(LoopbackNode node) : IAsyncLifetime
+[Collection(nameof(OpenListeners))]
+public sealed class HttpInputTests(OpenListeners node) : IAsyncLifetime
 {
     const string Items = "/v1/tables/input/items";
 

@@ -1,9 +1,7 @@
-using ActorCluster.Hosting;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using ActorCluster.Web;
 
 namespace ActorCluster.Node.Tests;
 
@@ -12,7 +10,7 @@ public sealed class HttpKeysTests(HttpKeysTests.OneNode node) : IClassFixture<Ht
 {
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    readonly HttpClient _http = node.Http;
+    readonly HttpClient _http = node.Http();
 
     [Fact]
     public async Task Keys_of_every_script_are_listed_in_order_and_in_pages()
@@ -188,33 +186,9 @@ public sealed class HttpKeysTests(HttpKeysTests.OneNode node) : IClassFixture<Ht
         public void Dispose() => lines.Dispose();
     }
 
-    public sealed class OneNode : IAsyncLifetime
+    public sealed class OneNode() : SharedCluster(
+        new ClusterBuilder().InMemory().Http().Options(options => options.Keyspace = options.Keyspace with { MaxHistoryChanges = History }))
     {
         public const int History = 30;
-
-        InProcessCluster _cluster = null!;
-        HttpServer _api = null!;
-
-        public HttpClient Http { get; private set; } = new();
-
-        public async Task InitializeAsync()
-        {
-            _cluster = await InProcessCluster.StartWithDefaultsAsync(1, partitions: 4, configure: options =>
-            {
-                (options.DataDirectory, options.Http) = (ActorClusterOptions.InMemory, "127.0.0.1:0");
-                options.Keyspace = options.Keyspace with { MaxHistoryChanges = History };
-            });
-            var operations = new NodeOperations(_cluster.Nodes[0]);
-            _api = ServedApi.Of(operations, operations);
-            await _api.StartAsync(CancellationToken.None);
-            Http = new HttpClient { BaseAddress = _api.Addresses[0] };
-        }
-
-        public async Task DisposeAsync()
-        {
-            Http.Dispose();
-            await _api.DisposeAsync();
-            await _cluster.DisposeAsync();
-        }
     }
 }

@@ -8,7 +8,7 @@ namespace ActorCluster.Node.Tests;
 /// <summary>Tables as plain JSON over HTTP.</summary>
 public sealed class HttpTablesTests(HttpKeysTests.OneNode node) : IClassFixture<HttpKeysTests.OneNode>
 {
-    readonly HttpClient _http = node.Http;
+    readonly HttpClient _http = node.Http();
 
     [Fact]
     public async Task Items_are_kept_under_their_keys()

@@ -115,7 +115,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        var options = RunningNode.Alone("n1", ActorClusterOptions.InMemory);
+        var options = ClusterBuilder.LoneOptions();
         builder.Services.AddActorCluster(options.CopyTo);
         await using var app = builder.Build();
         await app.StartAsync();
@@ -151,7 +151,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
                 kestrel.Listen(IPAddress.Loopback, 0);
                 kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2);
             });
-            var options = RunningNode.Alone("n1", ActorClusterOptions.InMemory);
+            var options = ClusterBuilder.LoneOptions();
             ClusterPort = GrpcChannel.ForAddress("http://" + options.Listen);
             options.LegacyTableApi = "127.0.0.1:0";
             builder.Services.AddActorCluster(options.CopyTo);

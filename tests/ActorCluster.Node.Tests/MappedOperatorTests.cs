@@ -124,7 +124,7 @@ public sealed class MappedOperatorTests(MappedOperatorTests.Application applicat
                 kestrel.Listen(IPAddress.Loopback, 0);
                 kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2);
             });
-            var options = RunningNode.Alone("n1", ActorClusterOptions.InMemory);
+            var options = ClusterBuilder.LoneOptions();
             set?.Invoke(options);
             builder.Services.AddActorCluster(options.CopyTo);
             builder.Services.AddGrpc();

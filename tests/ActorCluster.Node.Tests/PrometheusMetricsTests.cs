@@ -116,8 +116,8 @@ public class PrometheusMetricsTests
             if (IsOurs(instrument.Meter.Name) && IsCounter(instrument.GetType())) counters.Add(instrument);
         };
         listener.Start();
-        await using var node = new ClusterNode(RunningNode.Alone("m1", ActorClusterOptions.InMemory), new ClusterNodeSetup());
-        await node.StartAsync();
+        await using var cluster = new InProcessCluster(new ClusterBuilder().InMemory().Partitions(1).DefaultShutdown().Options(o => o.Name = "m1"));
+        await cluster.StartNodeAsync(0);
         var text = metrics.Write();
 
         // Counters in static classes are created on first use, which must come before the first event.

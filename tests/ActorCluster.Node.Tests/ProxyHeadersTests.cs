@@ -3,8 +3,8 @@ using ActorCluster.Testing.Http;
 namespace ActorCluster.Node.Tests;
 
 /// <summary>Sends the headers that a reverse proxy sends. <c>.ci/checks/reverse-proxy</c> runs these cases behind a real nginx.</summary>
-[Collection(nameof(LoopbackNode))]
-public sealed class ProxyHeadersTests(LoopbackNode node)
+[Collection(nameof(OpenListeners))]
+public sealed class ProxyHeadersTests(OpenListeners node)
 {
     [Theory]
     [InlineData("/v1/kv/?prefix=proxy/&watch")]

@@ -17,7 +17,7 @@ public sealed class ReentrantStopTests
     [Fact]
     public async Task G7_A_node_that_stops_lets_a_short_reentrant_call_finish()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, kinds => kinds.Add("twice", () => new TwiceGrain(this)), time: _time);
+        await using var cluster = await new ClusterBuilder().Kinds(kinds => kinds.Add("twice", () => new TwiceGrain(this))).Clock(_time).StartAsync();
         var node = cluster.Nodes[0];
         using var patience = new CancellationTokenSource(WaitTimeout);
         Task call = node.Grains.CallAsync<Empty>("twice", "x", new Empty(), patience.Token);

@@ -96,7 +96,7 @@ public sealed class RoutePolicyTests(MappedApiTests.Application application)
     public async Task An_unknown_name_fails_at_startup_and_every_listed_name_is_accepted()
     {
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Services.AddActorCluster(RunningNode.Alone("n1", ActorClusterOptions.InMemory).CopyTo);
+        builder.Services.AddActorCluster(ClusterBuilder.LoneOptions().CopyTo);
         await using var app = builder.Build();
 
         var error = Assert.Throws<ArgumentException>(() => app.MapActorCluster(api => api.Route("DropTable")));

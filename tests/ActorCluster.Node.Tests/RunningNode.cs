@@ -87,23 +87,6 @@ sealed class RunningNode : IDisposable
         if (at >= 0) _http.TrySetResult(new Uri(line[(at + Serving.Length)..].Trim()));
     }
 
-    /// <summary>The settings of an in-process node that forms a single-node cluster.</summary>
-    public static ActorClusterOptions Alone(string name, string data)
-    {
-        var address = Ports.TakeAddress();
-        return new()
-        {
-            Name = name,
-            Listen = address,
-            Http = "127.0.0.1:0",
-            Seeds = [address],
-            Expect = 1,
-            DataDirectory = data,
-            Partitions = 1,
-            RequestTimeout = TimeSpan.FromSeconds(30),
-        };
-    }
-
     [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     static extern int Kill(int pid, int signal);

@@ -65,7 +65,7 @@ public sealed class SharedPortTests
     WebApplicationBuilder CreateBuilder(string setting)
     {
         var builder = WebApplication.CreateSlimBuilder([$"--{setting}=http://{_address}"]);
-        var options = RunningNode.Alone("n1", ActorClusterOptions.InMemory);
+        var options = ClusterBuilder.LoneOptions();
         options.Http = _address;
         builder.Services.AddActorCluster(options.CopyTo);
         return builder;

@@ -18,7 +18,7 @@ public class StartingTests
     [Fact]
     public async Task During_log_replay_the_node_is_live_but_not_ready_and_reports_progress()
     {
-        var options = RunningNode.Alone("n1", "data");
+        var options = ClusterBuilder.LoneOptions("data");
         var files = new HeldBackFiles();
         await RunOnceAsync(options, files);
 
@@ -62,7 +62,7 @@ public class StartingTests
     public async Task A_node_can_be_stopped_during_log_replay_and_releases_its_directory()
     {
         var files = new HeldBackFiles();
-        var options = RunningNode.Alone("n1", "data");
+        var options = ClusterBuilder.LoneOptions("data");
         await RunOnceAsync(options, files);
 
         files.HoldBack();

@@ -117,10 +117,8 @@ public sealed class WarningsTests
         files.CreateDirectory("other");
         using (var other = files.Open("other/file", FileOpening.Create)) other.Preallocate(90 * MiB);
         var log = new LogLines();
-        var options = RunningNode.Alone("n1", "data");
-        options.Tick = TimeSpan.FromMilliseconds(5);
-        await using var node = new ClusterNode(options, new ClusterNodeSetup { Files = files, Loggers = log });
-        await node.StartAsync();
+        await using var cluster = new InProcessCluster(Logging(log).Files(files).Options(options => options.Tick = TimeSpan.FromMilliseconds(5)));
+        var node = await cluster.StartNodeAsync(0);
 
         await log.SaysAsync("Warning: n1: its disk is full");
         Assert.Contains("its disk is full", Assert.Single(new NodeOperations(node).Warnings), StringComparison.Ordinal);
@@ -135,9 +133,8 @@ public sealed class WarningsTests
     {
         var files = new InMemoryFileSystem(160 * MiB);
         var log = new LogLines();
-        await using var node = new ClusterNode(RunningNode.Alone("n1", "data"), new ClusterNodeSetup { Files = files, Loggers = log });
-        await node.StartAsync();
-        await node.Joined.WaitAsync(TimeSpan.FromSeconds(60));
+        await using var cluster = await Logging(log).Files(files).StartAsync();
+        var node = cluster.Node;
         files.CreateDirectory("other");
         using (var other = files.Open("other/file", FileOpening.Create))
         {
@@ -160,11 +157,9 @@ public sealed class WarningsTests
         var log = new LogLines();
 
         // The metrics are those of the whole process, so the name must differ from those of the nodes in other tests.
-        var options = RunningNode.Alone("full", ActorClusterOptions.InMemory);
-        options.Keyspace = options.Keyspace with { MaxPartitionBytes = 100_000 };
-        await using var node = new ClusterNode(options, new ClusterNodeSetup { Loggers = log });
-        await node.StartAsync();
-        await node.Joined.WaitAsync(TimeSpan.FromSeconds(60));
+        await using var cluster = await Logging(log).InMemory()
+            .Options(options => (options.Name, options.Keyspace) = ("full", options.Keyspace with { MaxPartitionBytes = 100_000 })).StartAsync();
+        var node = cluster.Node;
 
         Assert.Null(await DoAsync(new KvRequest { Put = new KvPut { Key = "a", Value = ByteString.CopyFrom(new byte[100_000]) } }));
         await log.SaysAsync("Warning: full: partition 0 holds");
@@ -191,6 +186,8 @@ public sealed class WarningsTests
 
         async Task<Failure?> DoAsync(KvRequest request) => (await node.Kv.ExecuteAsync("a", request, default)).Failure;
     }
+
+    static ClusterBuilder Logging(LogLines log) => new ClusterBuilder().Partitions(1).DefaultShutdown().Setup(setup => setup with { Loggers = log });
 
     sealed class SlowLog(ManualTime time) : INodeLog
     {

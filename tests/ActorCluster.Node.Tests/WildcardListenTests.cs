@@ -14,12 +14,12 @@ public sealed class WildcardListenTests
     {
         // A machine without IPv6 must still serve IPv4.
         if (!RemoteHost.Bindable([IPAddress.Loopback, IPAddress.IPv6Loopback]).Contains(IPAddress.IPv6Loopback)) advertised = "127.0.0.1";
-        await using var cluster = await InProcessCluster.StartAsync(2, configure: options =>
+        await using var cluster = await new ClusterBuilder(2).Partitions(1).Options(options =>
         {
-            (options.Partitions, options.Insecure) = (1, true);
+            options.Insecure = true;
             options.Seeds = [.. options.Seeds.Select(seed => On(advertised, seed))];
             (options.Listen, options.Advertise) = (On(wildcard, options.Listen), On(advertised, options.Listen));
-        });
+        }).StartAsync();
 
         await UntilAsync(() => cluster.Nodes.TrueForAll(node => node.Membership.Udp?.Answers > 0));
     }

@@ -50,7 +50,7 @@ public sealed class ClusterTests(TestServers servers) : IAsyncLifetime
         await CheckAsync();
 
         await Commands.SucceedsAsync(
-            "--seeds", _shop.Seed, "--timeout", "120", "grain", "restore", "basket", "b3",
+            "--seeds", _shop.Address, "--timeout", "120", "grain", "restore", "basket", "b3",
             "--from", _shop.Archive, "--at", BackupPoint.Format(before), "--yes");
         await CheckAsync();
         foreach (var database in _databases) await database.ExpectAsync("SELECT count(*) FROM basket WHERE identity = 'b3' AND total = 4.10", "1");

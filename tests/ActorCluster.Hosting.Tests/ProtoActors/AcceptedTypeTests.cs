@@ -50,7 +50,7 @@ public sealed class AcceptedTypeTests
 
         var rejected = await Assert.ThrowsAnyAsync<DeadLetterException>(() => client.Cluster.Publisher().Publish("news", new Unregistered(), Soon));
         Assert.Matches("Unregistered.*AddMessages", rejected.Message);
-        Assert.Throws<SerializationException>(() => hosts.Nodes[0].System.Serialization()
+        Assert.Throws<SerializationException>(() => hosts.Running[0].System.Serialization()
             .Deserialize(typeof(Unregistered).AssemblyQualifiedName!, ByteString.CopyFromUtf8("{}"), Proto.Remote.Serialization.SERIALIZER_ID_JSON));
     }
 

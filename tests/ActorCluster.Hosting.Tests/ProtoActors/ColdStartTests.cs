@@ -12,10 +12,11 @@ public sealed class ColdStartTests
     {
         await using var hosts = new Hosts(3, services => services.AddProtoActors().AddGrain<Lamp>("lamp"));
         var identities = Hosts.Identities("lamp", 60);
+        for (var number = 0; number < 3; number++) await hosts.StartNodeAsync(number);
 
         var pids = await Task.WhenAll(Enumerable.Range(0, 3).Select(async number =>
         {
-            await hosts.StartAsync(number);
+            await hosts.Nodes[number].Joined.WaitAsync(Soon);
             var cluster = (Cluster)hosts[number].Services.GetService(typeof(Cluster))!;
             await cluster.JoinedCluster;
             return await Task.WhenAll(identities.Select(identity => cluster.GetAsync(identity, "lamp", Soon)));
@@ -23,7 +24,7 @@ public sealed class ColdStartTests
 
         Assert.All(pids, found => Assert.Equal(pids[0], found));
         Assert.All(pids[0], Assert.NotNull);
-        var active = await hosts.Nodes[1].Grains.ListGrains("lamp").Active().ToListAsync(Soon);
+        var active = await hosts.Running[1].Grains.ListGrains("lamp").Active().ToListAsync(Soon);
         Assert.Equal(identities.Order(StringComparer.Ordinal), active.Select(grain => grain.Identity).Order(StringComparer.Ordinal));
     }
 
@@ -33,10 +34,9 @@ public sealed class ColdStartTests
     {
         await using var hosts = new Hosts(3, services => services.AddProtoActors().AddGrain<Lamp>("lamp"));
         await hosts.StartAsync();
-        await hosts.StopAsync(2);
-        await hosts.StartAsync(2);
-        await UntilAsync(() => hosts.Nodes.All(node => node.Runtime.Hosts.PlainHosts("lamp").Count == 2));
-        var (identities, keyspace, cluster) = (Hosts.Identities("lamp", 30), hosts.Nodes[0].Keyspace, hosts.Clusters[0]);
+        await hosts.RestartAsync(2);
+        await UntilAsync(() => hosts.Running.All(node => node.Runtime.Hosts.PlainHosts("lamp").Count == 2));
+        var (identities, keyspace, cluster) = (Hosts.Identities("lamp", 30), hosts.Running[0].Keyspace, hosts.Clusters[0]);
 
         var replies = await Task.WhenAll(identities.Select(identity => cluster.RequestAsync<Toggled>(identity, "lamp", new Toggle(), Soon)));
 

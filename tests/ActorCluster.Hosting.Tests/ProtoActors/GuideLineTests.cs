@@ -8,22 +8,15 @@ namespace ActorCluster.Hosting.Tests.ProtoActors;
 /// <summary>Three nodes whose only registration is the line in the guide.</summary>
 public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<GuideLineTests.Lamps>
 {
-    readonly Hosts _hosts = lamps.Hosts;
+    readonly Hosts _hosts = lamps;
 
-    public sealed class Lamps : IAsyncLifetime
-    {
-        public Hosts Hosts { get; } = new(3, services => services.AddProtoActors().AddGrain<Lamp>("lamp"));
-
-        public Task InitializeAsync() => Hosts.StartAsync();
-
-        public async Task DisposeAsync() => await Hosts.DisposeAsync();
-    }
+    public sealed class Lamps() : Hosts(3, services => services.AddProtoActors().AddGrain<Lamp>("lamp"));
 
     /// <summary>Returns a lamp and a node that does not run it.</summary>
     async Task<(PID Lamp, ClusterNode Caller)> RemoteAsync(string identity)
     {
         var pid = (await UntilAsync(() => _hosts.Clusters[0].GetAsync(identity, "lamp", Soon), found => found is not null))!;
-        return (PID.FromAddress(pid.Address, pid.Id), _hosts.Nodes.First(node => node.System.Address != pid.Address));
+        return (PID.FromAddress(pid.Address, pid.Id), _hosts.Running.First(node => node.System.Address != pid.Address));
     }
 
     [Fact]
@@ -67,7 +60,7 @@ public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<G
         foreach (var request in requests)
             Assert.Matches("Unregistered.*AddMessages", (await Assert.ThrowsAnyAsync<DeadLetterException>(request)).Message);
 
-        var host = _hosts.Nodes.Single(node => node.System.Address == lamp.Address);
+        var host = _hosts.Running.Single(node => node.System.Address == lamp.Address);
         await UntilAsync(() => host.Warnings.Any(warning => warning.Contains("AddMessages", StringComparison.Ordinal)));
     }
 
@@ -85,8 +78,8 @@ public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<G
     [Fact]
     public async Task A_client_reads_a_reply_that_it_requests_as_object_if_it_lists_the_type()
     {
-        await using var client = await _hosts.ConnectAsync(
-            new() { Messages = [WrappersReflection.Descriptor], MessageTypes = [typeof(Unregistered)] });
+        await using var client = await _hosts.ConnectWithAsync(
+            new() { RequestTimeout = WaitTimeout, Messages = [WrappersReflection.Descriptor], MessageTypes = [typeof(Unregistered)] });
         Assert.IsType<Unregistered>(await client.Cluster.RequestAsync<object>("lenient", "lamp", "unregistered", Soon));
     }
 
@@ -97,7 +90,7 @@ public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<G
         foreach (var cluster in _hosts.Clusters)
         {
             var colors = await UntilAsync(() => cluster.Gossip.GetState<StringValue>("color"), state => state.Count == 1);
-            Assert.Equal("red", colors[_hosts.Nodes[0].System.Id].Value);
+            Assert.Equal("red", colors[_hosts.Running[0].System.Id].Value);
         }
 
         using var agreement = _hosts.Clusters[1].Gossip.RegisterConsensusCheck<StringValue, string>("phase", phase => phase.Value);
@@ -150,7 +143,7 @@ public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<G
         Assert.Equal(3, cluster.MemberList.GetMembersByKind("lamp").Length);
         Assert.NotEmpty(await cluster.GetDiagnostics());
 
-        foreach (var node in _hosts.Nodes) node.System.EventStream.Subscribe<Toggle>(_ => Interlocked.Increment(ref received));
+        foreach (var node in _hosts.Running) node.System.EventStream.Subscribe<Toggle>(_ => Interlocked.Increment(ref received));
         cluster.MemberList.BroadcastEvent(new Toggle());
         await UntilAsync(() => Volatile.Read(ref received) == 3);
     }

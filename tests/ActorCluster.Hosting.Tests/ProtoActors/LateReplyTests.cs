@@ -11,24 +11,24 @@ public sealed class LateReplyTests
     public async Task A_reply_to_a_node_that_has_restarted_completes_none_of_its_new_requests()
     {
         await using var hosts = new Hosts(3, services => services.AddProtoActors(proto => proto.AddProtoMessages(WrappersReflection.Descriptor)));
-        await Task.WhenAll(Enumerable.Range(0, 3).Select(hosts.StartAsync));
-        var clerk = hosts.Nodes[1].System.Root.SpawnNamed(Props.FromProducer(() => new Clerk()), "clerk");
+        for (var number = 0; number < 3; number++) await hosts.StartNodeAsync(number);
+        await Task.WhenAll(hosts.Nodes.Select(node => node.Joined)).WaitAsync(Soon);
+        var clerk = hosts.Running[1].System.Root.SpawnNamed(Props.FromProducer(() => new Clerk()), "clerk");
         using var abandoned = new CancellationTokenSource();
         var requests = Task.WhenAll(Enumerable.Range(0, Unanswered).Select(_ => AskAsync("wait", abandoned.Token)));
         Assert.Equal($"{Unanswered}", await AskAsync("count", Soon));
         await abandoned.CancelAsync();
         await Assert.ThrowsAsync<TimeoutException>(() => requests);
 
-        await hosts.StopAsync(0);
-        await hosts.StartAsync(0);
+        await hosts.RestartAsync(0);
         await UntilAsync(IsConnectedAsync, isConnected => isConnected);
 
         // The two starts make a different number of requests, so the next one is moved into the middle of the earlier ones.
-        for (var i = 0; i < Unanswered / 2; i++) hosts.Nodes[0].System.Root.GetFuture().Dispose();
+        for (var i = 0; i < Unanswered / 2; i++) hosts.Running[0].System.Root.GetFuture().Dispose();
         Assert.Equal("current", await AskAsync("reply to all", Soon));
 
         // A PID remembers the system that has used it, so each request gets a new one.
-        async Task<string> AskAsync(string text, CancellationToken ct) => (await hosts.Nodes[0].System.Root.RequestAsync<StringValue>(
+        async Task<string> AskAsync(string text, CancellationToken ct) => (await hosts.Running[0].System.Root.RequestAsync<StringValue>(
             PID.FromAddress(clerk.Address, clerk.Id), new StringValue { Value = text }, ct)).Value;
 
         // Proto.Remote can lose a reply while it disposes the old connection.

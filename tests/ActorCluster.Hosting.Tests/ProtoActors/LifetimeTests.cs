@@ -43,7 +43,7 @@ public sealed class LifetimeTests
         Assert.Equal(ErrorCode.Overloaded, full.Failure.Code);
         foreach (var kind in new[] { "kept", "proto" }) Assert.Equal(2, (await ToggleAsync("x", kind)).Count);
 
-        await hosts.StopAsync(0);
+        await hosts.StopAsync(hosts.Nodes[0]);
         Assert.True(Volatile.Read(ref hasSaved));
 
         Task<Toggled> ToggleAsync(string identity, string kind) => cluster.RequestAsync<Toggled>(identity, kind, new Toggle(), Soon);

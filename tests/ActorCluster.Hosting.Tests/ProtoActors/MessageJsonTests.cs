@@ -21,7 +21,7 @@ public sealed class MessageJsonTests
     {
         await using var hosts = new Hosts(1, services => services.AddProtoActors(proto => proto.AddMessages(typeof(Order))));
         await hosts.StartAsync();
-        var serialization = hosts.Nodes[0].System.Serialization();
+        var serialization = hosts.Running[0].System.Serialization();
 
         var (bytes, type, serializer) = serialization.Serialize(new Order(7));
         var copy = (Order)serialization.Deserialize(type, bytes, serializer);

@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.DependencyInjection;
@@ -69,8 +68,8 @@ public sealed class RegistrationTests
         }
 
         // The container also disposes of the actor system, which must not happen to a node that still runs.
-        var node = hosts.Nodes[0];
-        await hosts.StopAsync(0, onlyDisposes: true);
+        var node = hosts.Running[0];
+        await hosts.StopAsync(hosts.Nodes[0], onlyDisposes: true);
         Assert.False(node.Failed.IsCompleted);
         Assert.Equal("the node is stopping", node.System.StoppedReason);
     }
@@ -86,7 +85,7 @@ public sealed class RegistrationTests
             .ConfigureCluster(cluster => cluster.WithClusterKind(
                 "resolved", Props.Empty.WithProducer((system, context) => system.DI().PropsFor<Lamp>().Producer(system, context))))));
         await hosts.StartAsync();
-        await using var client = await hosts.ConnectAsync(new ActorClusterClientOptions { MessageTypes = [typeof(Dim), typeof(Dimmed)] });
+        await using var client = await hosts.ConnectWithAsync(new() { RequestTimeout = WaitTimeout, MessageTypes = [typeof(Dim), typeof(Dimmed)] });
         foreach (var cluster in hosts.Clusters.Append(client.Cluster))
         {
             foreach (var identity in Hosts.Identities("x"))
@@ -107,7 +106,7 @@ public sealed class RegistrationTests
         // During a rolling upgrade, another node names a later version of the assembly.
         var later = typeof(Dim).AssemblyQualifiedName!.Replace("Version=", "Version=9", StringComparison.Ordinal);
         var json = ByteString.CopyFromUtf8("""{"Percent":5}""");
-        Assert.Equal(new Dim(5), hosts.Nodes[0].System.Serialization().Deserialize(later, json, Proto.Remote.Serialization.SERIALIZER_ID_JSON));
+        Assert.Equal(new Dim(5), hosts.Running[0].System.Serialization().Deserialize(later, json, Proto.Remote.Serialization.SERIALIZER_ID_JSON));
 
         var (caller, dimmed) = (hosts.Clusters[0], 0);
         await caller.Subscribe("news", "reader", "lamp", Soon);
@@ -116,7 +115,7 @@ public sealed class RegistrationTests
         await hosts.Clusters[1].Subscribe("news", CountAsync);
         await client.Cluster.Subscribe("news", CountAsync);
         var topic = (await caller.GetAsync("news", TopicActor.Kind, Soon))!;
-        await hosts.Nodes.Single(node => node.System.Address == topic.Address).System.Root.StopAsync(PID.FromAddress(topic.Address, topic.Id));
+        await hosts.Running.Single(node => node.System.Address == topic.Address).System.Root.StopAsync(PID.FromAddress(topic.Address, topic.Id));
 
         await caller.Publisher().PublishBatch("news", new PubSubBatch { Envelopes = { new Dim(1), new Toggle() } }, Soon);
         await UntilAsync(() => caller.RequestAsync<int>("reader", "lamp", "count", Soon), count => count == 1);
@@ -139,7 +138,7 @@ public sealed class RegistrationTests
             Before = services => services.AddHostedService<EarlyCaller>(),
         };
         await hosts.StartAsync();
-        var (node, early) = (hosts.Nodes[0], hosts[0].Services.GetServices<IHostedService>().OfType<EarlyCaller>().Single());
+        var (node, early) = (hosts.Running[0], hosts[0].Services.GetServices<IHostedService>().OfType<EarlyCaller>().Single());
         Assert.Equal(1, (await early.Reply).Count);
         await early.Pid;
         Assert.Same(node.System, early.System);

@@ -52,7 +52,7 @@ public sealed class RolloutTests
         for (var converted = 0; converted < 2; converted++)
         {
             await DeployAsync(hosts, converted, services => services.AddProtoActors().AddGrain<DurableMeter>());
-            var (old, current) = (hosts.Clusters[2], hosts.Nodes[converted].Grains);
+            var (old, current) = (hosts.Clusters[2], hosts.Running[converted].Grains);
             await CountsAsync(id => current.Meter(id, MeterKind).AddAsync(new Amount { Value = 1 }));
             await CountsAsync(id => AddAsync(old, id));
             await CountsAsync(id => old.RequestAsync<Reading>(id, MeterKind, new Amount { Value = 1 }, Soon));
@@ -97,11 +97,11 @@ public sealed class RolloutTests
     /// <summary>Completes when every node knows the new code.</summary>
     async Task DeployAsync(Hosts hosts, int number, Action<IServiceCollection> version)
     {
-        await hosts.StopAsync(number);
+        await hosts.StopAsync(hosts.Nodes[number]);
         _version = version;
-        await hosts.StartAsync(number);
+        await hosts.RestartAsync(number);
         await hosts.BalancedAsync();
-        await UntilAsync(() => hosts.Nodes.All(node => node.Runtime.Hosts.Catalog.Available.Count == 3));
+        await UntilAsync(() => hosts.Running.All(node => node.Runtime.Hosts.Catalog.Available.Count == 3));
     }
 
     public sealed class PlainMeter : IActor

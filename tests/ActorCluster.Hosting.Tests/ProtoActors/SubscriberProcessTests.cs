@@ -12,9 +12,9 @@ public sealed class SubscriberProcessTests
     {
         await using var hosts = new Hosts(1, services => services.AddProtoActors());
         await hosts.StartAsync();
-        var members = hosts.Nodes[0].Membership.Current;
+        var members = hosts.Running[0].Membership.Current;
         var processes = new SubscriberProcesses(() => members);
-        string[] all = [hosts.Nodes[0].System.Id, "restarted", Client];
+        string[] all = [hosts.Running[0].System.Id, "restarted", Client];
 
         for (var check = 1; check < 2 * ProcessSubscriptions.MaxMisses; check++)
         {

@@ -11,7 +11,7 @@ public sealed class SurvivalTests
     {
         await using var hosts = new Hosts(3, services => services.AddGrain<Lamp>("lamp"));
         await hosts.StartAsync();
-        await hosts.StopAsync(2);
+        await hosts.StopAsync(hosts.Nodes[2]);
         await hosts.BalancedAsync();
         var (identities, caller) = (Hosts.Identities("lamp", 60), hosts.Clusters[0]);
         var last = await Task.WhenAll(identities.Select(identity => ToggleAsync(caller, identity)));
@@ -19,7 +19,12 @@ public sealed class SurvivalTests
 
         // Half of the actors are busy while their partitions get another leader.
         var returned = ReturnAsync();
-        while (!returned.IsCompleted) await Task.WhenAll(Enumerable.Range(0, 30).Select(i => ToggleAgainAsync(caller, i)));
+        while (!returned.IsCompleted)
+        {
+            await Task.WhenAll(Enumerable.Range(0, 30).Select(i => ToggleAgainAsync(caller, i)));
+            await Task.Delay(10); // The return takes seconds, in which unthrottled calls would occupy a core.
+        }
+
         await returned;
 
         await using var client = await hosts.ConnectAsync();
@@ -37,7 +42,7 @@ public sealed class SurvivalTests
 
         async Task ReturnAsync()
         {
-            await hosts.StartAsync(2);
+            await hosts.RestartAsync(2);
             await hosts.BalancedAsync();
         }
 

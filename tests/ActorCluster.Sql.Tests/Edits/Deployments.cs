@@ -7,49 +7,32 @@ using ActorCluster.Sql.Tests.Fixture;
 namespace ActorCluster.Sql.Tests.Edits;
 
 /// <summary>A cluster with a continuous backup, whose application is replaced by one version after another.</summary>
-sealed class Deployments(string archive, bool hasApplicationNodes) : IAsyncDisposable
+sealed class Deployments(string archive, bool hasApplicationNodes) : InProcessCluster(Shop.Archiving(archive))
 {
-    InProcessCluster? _cluster;
     ClusterNode? _application;
-    int _versions;
 
     public string Archive => archive;
 
-    public ActorClusterClient Client { get; private set; } = null!;
+    /// <summary>Gets a client that has connected since the last deployment.</summary>
+    public new ActorClusterClient Client { get; private set; } = null!;
 
-    public string Seed => _cluster!.Addresses[0];
+    public string Seed => Address;
 
     /// <summary>Stops the running version, and starts another.</summary>
     public async Task DeployAsync(Action<GrainKinds> kinds)
     {
-        await StopAsync();
-        if (_cluster is null)
-        {
-            _cluster = await InProcessCluster.StartAsync(1, hasApplicationNodes ? null : kinds, options =>
-                (options.Partitions, options.BackupTo, options.BackupInterval) = (2, archive, TimeSpan.FromMilliseconds(200)));
-        }
-        else if (!hasApplicationNodes)
-        {
-            await _cluster.Nodes[0].DisposeAsync();
-            _cluster.Nodes[0] = await _cluster.StartNodeAsync(0, kinds);
-            await _cluster.Nodes[0].Joined.WaitAsync(WaitTimeout);
-        }
-
+        if (Client is not null) await Client.DisposeAsync();
+        if (_application is not null) await StopAsync(_application);
+        if (!hasApplicationNodes) Builder = Builder.Kinds(kinds);
+        if (Nodes.Count == 0) await AddNodeAsync();
+        else if (!hasApplicationNodes) await RestartAsync(0);
         if (hasApplicationNodes) _application = await AttachAsync(kinds);
-        Client = await ActorClusterClient.ConnectAsync(_cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        Client = await ConnectAsync();
     }
 
-    /// <summary>Starts an application node in addition to the running version. The caller stops it.</summary>
-    public async Task<ClusterNode> AttachAsync(Action<GrainKinds> kinds)
-    {
-        var registered = new GrainKinds();
-        kinds(registered);
-        var options = new ActorClusterOptions { Storage = false, Name = $"app{++_versions}", Seeds = [Seed], Application = "shop" };
-        var node = new ClusterNode(options, new ClusterNodeSetup { Kinds = registered });
-        await node.StartAsync();
-        await node.Joined.WaitAsync(WaitTimeout);
-        return node;
-    }
+    /// <summary>Starts an application node in addition to the running version.</summary>
+    public Task<ClusterNode> AttachAsync(Action<GrainKinds> kinds) =>
+        AddApplicationNodeAsync(node => node.Kinds(kinds).DefaultTimeouts().Options(options => options.Application = "shop"));
 
     public IEdited Grain(string kind, int number) => Client.GetGrain<IEdited>(KeyOf(number), kind);
 
@@ -61,16 +44,4 @@ sealed class Deployments(string archive, bool hasApplicationNodes) : IAsyncDispo
 
     public Task<(int Code, string Output)> MigrateAsync(string kind, params string[] options) =>
         Commands.RunAsync(["--seeds", Seed, "--timeout", "120", "grain", "migrate", kind, .. options]);
-
-    public async ValueTask DisposeAsync()
-    {
-        await StopAsync();
-        if (_cluster is not null) await _cluster.DisposeAsync();
-    }
-
-    async Task StopAsync()
-    {
-        if (Client is not null) await Client.DisposeAsync();
-        if (_application is not null) await _application.DisposeAsync();
-    }
 }

@@ -17,8 +17,8 @@ public sealed class EarlierTopicTests : IDisposable
     [Fact]
     public async Task Its_events_expire_also_after_an_import_or_a_restore()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, _ => { }, options => options.Partitions = 1, _time);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Partitions(1).Clock(_time).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         await client.Repair.ReplaceStateAsync("topic", "stored", StateOf(8, 6), ifVersion: null, ct: Soon);
         await client.Backups.TakeAsync(new BackupFolder(_backup.FullName), ct: Soon);
         await PassUntilAsync(client, "stored", firstPosition: 2);

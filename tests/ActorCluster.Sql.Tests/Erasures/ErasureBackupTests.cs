@@ -1,7 +1,8 @@
 using ActorCluster.Client.Backups;
 using ActorCluster.Sql.Tests.Fixture;
 using Google.Protobuf.WellKnownTypes;
-using static ActorCluster.Sql.Tests.Erasures.ErasureCluster;
+using static ActorCluster.Sql.Tests.Erasures.ErasureSteps;
+using static ActorCluster.Sql.Tests.Erasures.Markers;
 
 namespace ActorCluster.Sql.Tests.Erasures;
 
@@ -14,7 +15,7 @@ public sealed class ErasureBackupTests(TestServers servers)
     {
         var archive = servers.NewFolder();
         await using var cluster = await StartAsync(1, options => options.BackupTo = archive);
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         await SubscribeToLargeTopicAsync(client);
         await client.SubscribeAsync("large", client.Person(Bob), Soon);
         await client.Person("other").Write(OtherMarker);
@@ -40,7 +41,7 @@ public sealed class ErasureBackupTests(TestServers servers)
     {
         var archive = servers.NewFolder();
         await using var cluster = await StartAsync(1, options => options.BackupTo = archive);
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         await client.Person(Ann).Write(Marker);
         await Shop.BackedUpAsync(client, archive);
         var before = TimeProvider.System.GetUtcNow();

@@ -9,7 +9,8 @@ using ActorCluster.Raft;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Sql.Tests.Fixture;
 using Google.Protobuf.WellKnownTypes;
-using static ActorCluster.Sql.Tests.Erasures.ErasureCluster;
+using static ActorCluster.Sql.Tests.Erasures.ErasureSteps;
+using static ActorCluster.Sql.Tests.Erasures.Markers;
 
 namespace ActorCluster.Sql.Tests.Erasures;
 
@@ -21,7 +22,7 @@ public sealed class ErasureCleanupTests(TestServers servers)
     public async Task Erasures_share_a_cleanup_that_covers_a_split_and_a_restart_does_not_repeat_it()
     {
         await using var cluster = await StartAsync(1, _ => { });
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         await client.Person(Ann).Register(Marker);
         await client.PublishAsync("announcements", new StringValue { Value = Marker }, Soon);
         await client.Person(Bob).Register(OtherMarker);
@@ -40,7 +41,7 @@ public sealed class ErasureCleanupTests(TestServers servers)
         var segment = Assert.Single(SegmentsOf(cluster));
         Assert.InRange(segment, 2ul, 3ul);
 
-        await RestartAsync(cluster, 0);
+        await cluster.RestartAsync(0);
         Assert.Equal(OtherMarker, await client.Person(Bob).Read());
         await UntilAsync(() => cluster.Nodes[0].Keyspace.Replicas.All(replica => replica.CleanVersion > 0));
         Assert.Equal([segment], SegmentsOf(cluster));
@@ -53,7 +54,7 @@ public sealed class ErasureCleanupTests(TestServers servers)
     public async Task A_diverged_replica_loses_the_erased_bytes_and_a_restart_still_repairs_it()
     {
         await using var cluster = await StartAsync(3, options => (options.Partitions, options.ReplicaCheckInterval) = (1, TimeSpan.FromSeconds(1)));
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         await client.Person(Ann).Register(Marker);
         await client.Person(Bob).Register(OtherMarker);
         var odd = cluster.Nodes.FindIndex(node => GroupOf(node).Status.Role == RaftRole.Follower);
@@ -66,7 +67,7 @@ public sealed class ErasureCleanupTests(TestServers servers)
         Assert.True(GroupOf(cluster.Nodes[odd]).Status.IsDiverged);
         Assert.Empty(FilesWith(Marker, cluster.DataDirectory(odd)));
 
-        await RestartAsync(cluster, odd);
+        await cluster.RestartAsync(odd);
         await UntilAsync(() => cluster.Nodes[odd].Keyspace.Replicas.Any(replica => replica.CleanVersion > 0));
         await WriteUntilAsync(isDiverged: false);
         await ExpectEqualChecksumsAsync(cluster);
@@ -93,9 +94,8 @@ public sealed class ErasureCleanupTests(TestServers servers)
     public async Task A_node_with_a_full_disk_warns_that_its_cleanup_is_overdue_and_finishes_it_later()
     {
         var (time, disk) = (new JumpingTime(), new FullDisk());
-        await using var cluster = await InProcessCluster.StartAsync(
-            1, AddKinds, options => options.Partitions = 1, time, (_, setup) => setup with { Files = disk });
-        await using var client = await ConnectAsync(cluster);
+        await using var cluster = await new ClusterBuilder().Partitions(1).Kinds(AddKinds).Clock(time).Files(disk).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         await client.Person(Ann).Write(Marker);
         await client.Person(Bob).Write(OtherMarker);
         disk.IsFull = true;
@@ -169,7 +169,7 @@ public sealed class ErasureCleanupTests(TestServers servers)
     public async Task An_erasure_among_many_grains_pauses_no_call_for_half_a_second()
     {
         await using var cluster = await StartAsync(1, options => options.Partitions = 8);
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         var lines = Enumerable.Range(0, 1_000_000)
             .Select(number => $$$"""{"identity":"p{{{number}}}","state":{"Email":"{{{number}}}@example.org"}}""");
         using var import = new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines)));

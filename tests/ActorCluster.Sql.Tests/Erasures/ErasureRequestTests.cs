@@ -2,14 +2,14 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Reflection;
 using System.Text.Json;
-using ActorCluster.Grains;
 using ActorCluster.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Sql.Tests.Fixture;
 using ActorCluster.Web;
 using Microsoft.Extensions.Logging.Abstractions;
-using static ActorCluster.Sql.Tests.Erasures.ErasureCluster;
+using static ActorCluster.Sql.Tests.Erasures.ErasureSteps;
+using static ActorCluster.Sql.Tests.Erasures.Markers;
 
 namespace ActorCluster.Sql.Tests.Erasures;
 
@@ -26,7 +26,7 @@ public sealed class ErasureRequestTests
         using var api = new HttpApi(new HttpApiSettings("n1", WaitTimeout, Metrics: false), operations, operations, time, logs);
         await using var server = new HttpServer(api, HostPort.Parse(address), tls: null, MemoryBudget.OfProcess(), time, logs);
         await server.StartAsync(Soon);
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         await SubscribeToLargeTopicAsync(client);
         await client.Person(Ann).Write(Marker);
         await Assert.ThrowsAnyAsync<Exception>(() => client.Person(Ann).Reject(Marker));
@@ -66,15 +66,9 @@ public sealed class ErasureRequestTests
     [Fact]
     public async Task A_grain_on_an_application_node_is_erased_with_its_activation_and_its_exception()
     {
-        await using var storage = await InProcessCluster.StartAsync(1, configure: options => options.Partitions = 2);
-        var kinds = new GrainKinds();
-        AddKinds(kinds);
-        var options = new ActorClusterOptions { Storage = false, Name = "a1", Seeds = [storage.Addresses[0]] };
-        options.RequestTimeout = TimeSpan.FromSeconds(30);
-        await using var application = new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds });
-        await application.StartAsync();
-        await application.Joined.WaitAsync(WaitTimeout);
-        await using var client = await ConnectAsync(storage);
+        await using var storage = await new ClusterBuilder().Partitions(2).StartAsync();
+        var application = await storage.AddApplicationNodeAsync(node => node.Kinds(AddKinds).DefaultShutdown().Options(o => o.Name = "a1"));
+        await using var client = await storage.ConnectAsync();
         await client.Person(Bob).Register(OtherMarker);
         await client.Person(Ann).Register(Marker);
         await client.Person(Ann).Confirm();
@@ -82,7 +76,7 @@ public sealed class ErasureRequestTests
         await UntilAsync(() => client.Repair.InspectAsync("person", Ann, Soon), grain => grain is { LastException: not null, ActiveOn: "a1" });
 
         // A client that never calls again leaves its last reply in its session.
-        await using var idle = await ConnectAsync(storage);
+        await using var idle = await storage.ConnectAsync();
         await idle.Person(Ann).Register(Marker);
         var request = new ErasureRequest { Identity = Ann, Kinds = { "person" }, Topics = { "purchases" }, Now = true };
         Assert.Equal(["n1"], (await application.Repair.EraseAsync(request, Soon)).CleanNodes);

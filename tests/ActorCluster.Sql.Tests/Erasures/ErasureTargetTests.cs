@@ -14,8 +14,8 @@ public sealed class ErasureTargetTests
     [Fact]
     public async Task Another_spelling_of_a_key_is_rejected_with_the_right_one()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, configure: options => options.Partitions = 2);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Partitions(2).Kinds(AddKinds).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         await client.GetGrain<IPatron>(Key, "patron").Write("text");
         await client.Person($"{Key}").Write("text");
         await client.PublishAsync(PersonGrain.Purchases, Key, new Purchase("text"), Soon);
@@ -40,8 +40,8 @@ public sealed class ErasureTargetTests
     [Fact]
     public async Task Another_spelling_of_an_integer_key_of_a_topic_is_rejected_unless_it_has_data_of_its_own()
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, configure: options => options.Partitions = 2);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Partitions(2).Kinds(AddKinds).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var orders = new KeyedTopic("orders") { Shards = 2 };
         foreach (var key in new[] { "17", "17+eu", "0017" }) await client.PublishAsync(orders, key, new Purchase("text"), Soon);
         await client.Person("00017").Write("text");
@@ -67,8 +67,8 @@ public sealed class ErasureTargetTests
     [InlineData(true)]
     public async Task Without_the_code_of_a_kind_a_doubtful_spelling_needs_a_grain_or_an_earlier_erasure(bool isRemoved)
     {
-        await using var cluster = await InProcessCluster.StartAsync(1, isRemoved ? AddKinds : null, configure: options => options.Partitions = 2);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var cluster = await new ClusterBuilder().Partitions(2).Kinds(isRemoved ? AddKinds : null).StartAsync();
+        await using var client = await cluster.ConnectAsync();
         await using (isRemoved ? null : await AttachAsync(cluster))
         {
             await client.GetGrain<IPatron>(Key, "patron").Write("text");
@@ -77,9 +77,7 @@ public sealed class ErasureTargetTests
 
         if (isRemoved)
         {
-            await cluster.Nodes[0].DisposeAsync();
-            cluster.Nodes[0] = await cluster.StartNodeAsync(0, _ => { });
-            await cluster.Nodes[0].Joined.WaitAsync(WaitTimeout);
+            await cluster.RestartAsync(0, node => node.Kinds(_ => { }));
         }
 
         await ExpectRejectionAsync(client, new() { Identity = $"{Key}", Kinds = { "person", "patron" } }, isRemoved ? "patron" : $"{Key:N}");
@@ -95,10 +93,9 @@ public sealed class ErasureTargetTests
     [InlineData(true)]
     public async Task A_running_call_fails_instead_of_creating_the_grain_again(bool isOnApplicationNode)
     {
-        await using var storage = await InProcessCluster.StartAsync(
-            1, isOnApplicationNode ? null : AddKinds, configure: options => options.Partitions = 2);
+        await using var storage = await new ClusterBuilder().Partitions(2).Kinds(isOnApplicationNode ? null : AddKinds).StartAsync();
         await using var application = isOnApplicationNode ? await AttachAsync(storage) : null;
-        await using var client = await ActorClusterClient.ConnectAsync(storage.Addresses, new() { RequestTimeout = WaitTimeout });
+        await using var client = await storage.ConnectAsync();
         var patron = client.GetGrain<IPatron>(Key, "patron");
         await patron.Write("earlier");
         var call = patron.WriteSlowly("text");
@@ -119,16 +116,8 @@ public sealed class ErasureTargetTests
         Assert.Contains($"'{quoted}'", rejected.Message, StringComparison.Ordinal);
     }
 
-    static async Task<ClusterNode> AttachAsync(InProcessCluster storage)
-    {
-        var kinds = new GrainKinds();
-        AddKinds(kinds);
-        var options = new ActorClusterOptions { Storage = false, Name = "a1", Seeds = [storage.Addresses[0]], RequestTimeout = WaitTimeout };
-        var application = new ClusterNode(options, new ClusterNodeSetup { Kinds = kinds });
-        await application.StartAsync();
-        await application.Joined.WaitAsync(WaitTimeout);
-        return application;
-    }
+    static Task<ClusterNode> AttachAsync(InProcessCluster storage) =>
+        storage.AddApplicationNodeAsync(node => node.Kinds(AddKinds).RequestTimeout(WaitTimeout).DefaultShutdown().Options(o => o.Name = "a1"));
 
     static void AddKinds(GrainKinds kinds) => kinds.Add<PersonGrain>("person").Add<PatronGrain>("patron").Add<TenantGrain>("tenant");
 }

@@ -1,11 +1,9 @@
-using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Sql.Tests.Fixture;
-using ActorCluster.Workflows;
-using Google.Protobuf.WellKnownTypes;
-using static ActorCluster.Sql.Tests.Erasures.ErasureCluster;
+using static ActorCluster.Sql.Tests.Erasures.ErasureSteps;
+using static ActorCluster.Sql.Tests.Erasures.Markers;
 
 namespace ActorCluster.Sql.Tests.Erasures;
 
@@ -32,9 +30,9 @@ public sealed class ErasureTests(TestServers servers)
         await File.WriteAllTextAsync(key, new string('a', 32) + new string('5', 32));
         void WithKey(SqlMirrorOptions options) => options.BackupKey = key;
         await using var cluster = await StartAsync(3, options => (options.BackupTo, options.BackupKey, options.GrainsOn) = (archive, key, place));
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         var mirrors = await servers.CreateEachAsync();
-        await WriteEverywhereAsync(cluster, client);
+        await EveryFeature.WriteAsync(cluster, client);
         await SnapshotAsync(cluster, client, place);
         var written = await Shop.BackedUpAsync(client, archive);
         var before = TimeProvider.System.GetUtcNow();
@@ -56,7 +54,7 @@ public sealed class ErasureTests(TestServers servers)
         var interrupted = client.Repair.EraseAsync(Request, Soon);
         await UntilAsync(() => client.DeadLetters.ListAsync(ct: Soon), page => page.Letters.Count < 2);
         cluster.Nodes[0].Raft.Fail(new IOException("the test has killed the node"), "a test");
-        await RestartAsync(cluster, 0);
+        await cluster.RestartAsync(0);
         await ((Task)interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var receipt = await client.Repair.EraseAsync(Request, Soon);
         Assert.Contains("n3", receipt.Remaining.Single(copy => copy.Location == "node-files").Description, StringComparison.Ordinal);
@@ -64,7 +62,7 @@ public sealed class ErasureTests(TestServers servers)
 
         var urgent = client.Repair.EraseAsync(new ErasureRequest(Request) { Now = true }, Soon);
         await UntilAsync(() => cluster.Nodes[1].Keyspace.Replicas.All(replica => replica.CleanVersion > 0));
-        await RestartAsync(cluster, 2);
+        await cluster.RestartAsync(2);
         Assert.Equal(["n1", "n2", "n3"], (await urgent).CleanNodes);
         Assert.DoesNotContain((await urgent).Remaining, copy => copy.Location is "node-files" or "next-backup-point" or "sent-messages");
         for (var node = 0; node < 3; node++)
@@ -74,7 +72,7 @@ public sealed class ErasureTests(TestServers servers)
         }
 
         await ExpectEqualChecksumsAsync(cluster);
-        await ExpectErasedAsync(client);
+        await EveryFeature.ExpectErasedAsync(client);
         var retry = await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Once("registration").Person(Ann).Register(Marker));
         Assert.Equal(ErrorCode.Interrupted, retry.Error);
         Assert.Equal(OtherMarker, await client.Once("registration").Person(Bob).Register(OtherMarker));
@@ -105,55 +103,7 @@ public sealed class ErasureTests(TestServers servers)
         Assert.Contains("it was erased and created again", rewound, StringComparison.Ordinal);
         Assert.Equal(LaterMarker, await client.Person(Ann).Read());
         var backup = new BackupFolder(archive).WithKey(key);
-        await ExpectRestoreAsync(backup, before, ExpectErasedAsync);
+        await ExpectRestoreAsync(backup, before, EveryFeature.ExpectErasedAsync);
         await ExpectRestoreAsync(backup, at: null, async restored => Assert.Equal(LaterMarker, await restored.Person(Ann).Read()));
-    }
-
-    static async Task WriteEverywhereAsync(InProcessCluster cluster, ActorClusterClient client)
-    {
-        foreach (var (person, email) in new[] { (Ann, Marker), (Bob, OtherMarker) })
-        {
-            await client.Once("registration").Person(person).Register(email);
-            await client.Clerk("desk").Enroll(person, email);
-            await client.Diary(person).Add(email);
-            await client.Workflow<LabelWorkflow>(person).StartAsync(email);
-            await client.Workflow<LabelWorkflow>(person).GetResultAsync(Soon);
-        }
-
-        await client.GetGrain<IDiary>(Ann, "order").Add(OtherMarker);
-        await client.PublishAsync(PersonGrain.Purchases, Ann, new Purchase(PersonGrain.Parking + Marker), Soon);
-        await UntilAsync(() => new TopicOperations(client).GetStatusAsync(PersonGrain.Purchases.Name, Soon), status => status.Parked.Count == 1);
-        await UntilAsync(() => client.DeadLetters.ListAsync(ct: Soon), page => page.Letters.Count == 2);
-        PersonGrain.IsBlocked = true;
-        await client.Clerk("desk").Post(Ann, Marker);
-
-        // A client that never calls again leaves its last reply in its session.
-        await using var idle = await ConnectAsync(cluster);
-        await idle.Person(Ann).Confirm();
-    }
-
-    static async Task ExpectErasedAsync(ActorClusterClient client)
-    {
-        // Neither a pending message, a subscription nor a rewound topic creates the grain again.
-        PersonGrain.IsBlocked = false;
-        var topics = new TopicOperations(client);
-        foreach (var parked in (await topics.GetStatusAsync("purchases", Soon)).Parked) await topics.RetryAsync("purchases", "person", parked.Key);
-        await topics.RewindAsync("purchases", "person", ct: Soon);
-        await UntilAsync(() => topics.GetStatusAsync("purchases", Soon), status => status.Subscriptions is [{ Lag: 0, IsRewinding: false }]);
-        Assert.Equal(1u, (await client.PublishAsync(PersonGrain.News, new StringValue { Value = "hello" }, Soon)).Subscribers);
-        await UntilAsync(() => client.Repair.InspectAsync("clerk", "desk", Soon), clerk => clerk.PendingSends.Count == 0);
-        foreach (var kind in new[] { "person", "diary", "workflow-label" })
-        {
-            Assert.True(await client.Repair.InspectAsync(kind, Ann, Soon) is { Version: 0, Collections.Count: 0, DeadLetters.Count: 0 }, kind);
-            Assert.NotEqual(0ul, (await client.Repair.InspectAsync(kind, Bob, Soon)).Version);
-        }
-
-        Assert.NotEqual(0ul, (await client.Repair.InspectAsync("order", Ann, Soon)).Version);
-        Assert.Equal(Bob, Assert.Single((await client.DeadLetters.ListAsync(ct: Soon)).Letters).Identity);
-        Assert.Equal(0, await client.Query<PersonState>("person").Where(person => person.Email == Marker).CountAsync(Soon));
-        await client.PublishAsync(PersonGrain.Purchases, Bob, new Purchase(OtherMarker), Soon);
-        var wait = new TopicWait { From = 1, Shards = 2 };
-        var page = await Calls.TopicShards.CallAsync<TopicWait, TopicEvents>(client, "purchases", PersonGrain.Purchases.ShardOf(Ann), wait, Soon);
-        Assert.DoesNotContain(page.Events, stored => stored.Key == Ann);
     }
 }

@@ -19,7 +19,7 @@ public sealed class ErasureTransactionTests
     public async Task A_transaction_between_two_calls_fails_and_a_later_one_succeeds(bool isMethod, string first, string second)
     {
         await using var cluster = await StartAsync();
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         await client.Payer(Ann).Write("earlier");
         var pause = new Pause();
         Task RunAsync() => isMethod ? client.Payer(first).WriteBoth(second, pause.Id) : WriteBothAsync(client, first, second, pause);
@@ -42,7 +42,7 @@ public sealed class ErasureTransactionTests
     public async Task Only_the_erased_grain_is_protected_and_a_split_a_merge_and_a_restart_do_not_end_that()
     {
         await using var cluster = await StartAsync();
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         var pause = new Pause();
         var transaction = WriteBothAsync(client, Bob, Ann, pause);
         var unrelated = client.RunTransactionAsync(async () =>
@@ -57,9 +57,7 @@ public sealed class ErasureTransactionTests
         await Commands.SucceedsAsync("--seeds", cluster.Addresses[0], "partitions", "split", "0");
         await UntilAsync(() => Commands.RunAsync(["--seeds", cluster.Addresses[0], "partitions", "merge", "0"]), result => result.Code == 0);
         await UntilAsync(() => cluster.Nodes[0].Keyspace.Replicas.ToList() is [{ CleanVersion: > 0 }]);
-        await cluster.Nodes[0].DisposeAsync();
-        cluster.Nodes[0] = await cluster.StartNodeAsync(0, AddKinds);
-        await cluster.Nodes[0].Joined.WaitAsync(WaitTimeout);
+        await cluster.RestartAsync(0);
         pause.Resumed.SetResult();
 
         Assert.Equal(ErrorCode.Refused, (await Assert.ThrowsAnyAsync<RequestFailedException>(() => transaction)).Error);
@@ -79,10 +77,7 @@ public sealed class ErasureTransactionTests
     static async Task ExpectNoGrainAsync(ActorClusterClient client) =>
         Assert.True(await client.Repair.InspectAsync("payer", Ann, Soon) is { Version: 0, ActiveOn: "" });
 
-    static Task<InProcessCluster> StartAsync() => InProcessCluster.StartAsync(1, AddKinds, configure: options => options.Partitions = 1);
-
-    static Task<ActorClusterClient> ConnectAsync(InProcessCluster cluster) =>
-        ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+    static Task<InProcessCluster> StartAsync() => new ClusterBuilder().Partitions(1).Kinds(AddKinds).StartAsync();
 
     static void AddKinds(GrainKinds kinds) => kinds.Add<PayerGrain>("payer").Add<PayerGrain>("payee");
 }

@@ -6,24 +6,14 @@ using ActorCluster.Workflows;
 namespace ActorCluster.Sql.Tests.Fixture;
 
 /// <summary>A node in this process, with a continuous backup.</summary>
-sealed class Shop(InProcessCluster cluster, ActorClusterClient client, string archive) : IAsyncDisposable
+sealed class Shop(string archive) : InProcessCluster(Archiving(archive).Kinds(AddKinds).Connected())
 {
-    public ActorClusterClient Client => client;
-
     public string Archive => archive;
 
-    public string Seed => cluster.Addresses[0];
+    public static ClusterBuilder Archiving(string archive) =>
+        new ClusterBuilder().Partitions(2).Options(options => (options.BackupTo, options.BackupInterval) = (archive, TimeSpan.FromMilliseconds(200)));
 
-    public static async Task<Shop> StartAsync(string archive)
-    {
-        var cluster = await InProcessCluster.StartAsync(1, AddKinds, options =>
-        {
-            options.Partitions = 2;
-            options.BackupTo = archive;
-            options.BackupInterval = TimeSpan.FromMilliseconds(200);
-        });
-        return new Shop(cluster, await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout }), archive);
-    }
+    public static Task<Shop> StartAsync(string archive) => StartAsync(new Shop(archive));
 
     /// <summary>Waits until an archive holds everything that was written, and returns its newest point.</summary>
     public static async Task<ulong> BackedUpAsync(ActorClusterClient client, string archive)
@@ -33,13 +23,7 @@ sealed class Shop(InProcessCluster cluster, ActorClusterClient client, string ar
         return (await new Archive(new BackupFolder(archive)).RequireRangeAsync(Soon)).Last;
     }
 
-    public Task<ulong> BackedUpAsync() => BackedUpAsync(client, archive);
-
-    public async ValueTask DisposeAsync()
-    {
-        await client.DisposeAsync();
-        await cluster.DisposeAsync();
-    }
+    public Task<ulong> BackedUpAsync() => BackedUpAsync(Client, archive);
 
     static void AddKinds(GrainKinds kinds) => kinds
         .Add<BasketGrain>("basket")

@@ -1,43 +1,29 @@
-using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
-using ActorCluster.Protocol;
 using ActorCluster.Raft.Checking;
 using ActorCluster.Sql.Tests.Fixture;
 using ActorCluster.Workflows;
+using static ActorCluster.Sql.Tests.Erasures.Markers;
 
 namespace ActorCluster.Sql.Tests.Erasures;
 
-/// <summary>The cluster, the markers and the checks that the tests of erasures share.</summary>
-static class ErasureCluster
+/// <summary>The cluster, the steps and the checks that the tests of erasures share.</summary>
+static class ErasureSteps
 {
     public const string Ann = "ann-4711", Bob = "bob";
 
-    /// <summary>The markers share no sequence with anything else, so a compressed file still has them in one piece.</summary>
-    public const string Marker = "QZXJKWVYQJZKXWQV", OtherMarker = "HGFMPBHUGMFPUBHM", LaterMarker = "DTCNRLSDNTLRCSLD";
-
-    public static Task<InProcessCluster> StartAsync(int nodes, Action<ActorClusterOptions> configure) => InProcessCluster.StartAsync(
-        nodes, AddKinds, options =>
+    public static Task<InProcessCluster> StartAsync(int nodes, Action<ActorClusterOptions> configure) => new ClusterBuilder(nodes).Partitions(2)
+        .Kinds(AddKinds).Options(options =>
         {
-            (options.Partitions, options.BackupInterval, options.GrainsOn) = (2, TimeSpan.FromMilliseconds(200), StatePlace.Disk);
+            (options.BackupInterval, options.GrainsOn) = (TimeSpan.FromMilliseconds(200), StatePlace.Disk);
             options.DeadLetterAfter = TimeSpan.FromSeconds(1);
             configure(options);
-        });
+        }).StartAsync();
 
     public static void AddKinds(GrainKinds kinds) => kinds
         .Add<PersonGrain>("person").Add<ClerkGrain>("clerk").Add<DiaryGrain>("diary").Add<DiaryGrain>("order")
         .AddWorkflows(() => new LabelWorkflow());
-
-    public static Task<ActorClusterClient> ConnectAsync(InProcessCluster cluster) =>
-        ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
-
-    public static async Task RestartAsync(InProcessCluster cluster, int node)
-    {
-        await cluster.Nodes[node].DisposeAsync();
-        cluster.Nodes[node] = await cluster.StartNodeAsync(node, AddKinds);
-        await cluster.Nodes[node].Joined.WaitAsync(WaitTimeout);
-    }
 
     public static async Task ExpectEqualChecksumsAsync(InProcessCluster cluster)
     {
@@ -77,28 +63,10 @@ static class ErasureCluster
     public static async Task ExpectRestoreAsync(IBackupPlace backup, DateTimeOffset? at, Func<ActorClusterClient, Task> expect)
     {
         await using var cluster = await StartAsync(1, _ => { });
-        await using var client = await ConnectAsync(cluster);
+        await using var client = await cluster.ConnectAsync();
         await client.Backups.RestoreWithOptionsAsync(backup, new RestoreOptions { At = at }, ct: Soon);
         await expect(client);
         Assert.Empty(FilesWith(Marker, cluster.DataDirectory(0)));
         Assert.NotEmpty(FilesWith(OtherMarker, cluster.DataDirectory(0)));
-    }
-
-    public static List<string> FilesWith(string marker, string folder) =>
-        [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Where(file => Holds(file, Encoding.UTF8.GetBytes(marker)))];
-
-    static bool Holds(string path, byte[] marker)
-    {
-        try
-        {
-            if (new FileInfo(path).Length == 0 || Path.GetFileName(path) == "lock") return false;
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            var content = new byte[file.Length];
-            return content.AsSpan(0, file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)).IndexOf(marker) >= 0;
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            return false;
-        }
     }
 }
