@@ -22,7 +22,7 @@ public sealed class DashboardAccessibilityTests(SharedClusters clusters, LocalBr
     [LongFact("ALL_FORMS")]
     public async Task Every_view_of_an_operator_is_accessible()
     {
-        await using var node = await NodeWithTokens.StartAsync();
+        await using var node = await ServedDashboard.StartAsync();
         await using var client = await node.ConnectAsync();
         await client.Kv.PutAsync("greeting", """{"hello":"world"}"""u8.ToArray());
         await client.Grains.CallAsync<CounterValue>("counter", "shown", new CounterAdd { Amount = 4711 });

@@ -23,7 +23,7 @@ public sealed class DashboardBackupTests(LocalBrowser browser) : IClassFixture<L
         time.Shift(DateTimeOffset.FromUnixTimeMilliseconds((long)(Start + (100 * Hour))) - time.GetUtcNow());
 
         // The node writes one point, and then keeps the status that the test gives it.
-        await using var node = await NodeWithTokens.StartAsync(
+        await using var node = await ServedDashboard.StartAsync(
             more: options => (options.Tokens, options.BackupTo, options.BackupInterval) = (false, _folder.FullName, TimeSpan.FromHours(1)),
             time: time);
         await using var window = await browser.OpenAsync(new Uri(node.Dashboard, "#/backup"), new() { TimezoneId = "Asia/Kolkata" });
@@ -50,12 +50,12 @@ public sealed class DashboardBackupTests(LocalBrowser browser) : IClassFixture<L
             await TextsAsync("#backup-versions td:last-child"));
         Assert.Equal(["A file is damaged", "No point was written"], await TextsAsync("#backup-gaps td:last-child"));
         foreach (var style in (string[])["restorable", "gap", "failed"]) Assert.NotEmpty(await TextsAsync($"#backup-timeline .{style}"));
-        await window.ShowsAsync("#backup-versions", ParcelCluster.Hostile);
+        await window.ShowsAsync("#backup-versions", Parcels.Hostile);
         await window.ExamineAsync("backup");
 
-        (status.IsDamaged, status.Error) = (true, ParcelCluster.Hostile);
+        (status.IsDamaged, status.Error) = (true, Parcels.Hostile);
         Report(node, status);
-        await window.ShowsAsync("#backup-said", $"cannot be restored: {ParcelCluster.Hostile}");
+        await window.ShowsAsync("#backup-said", $"cannot be restored: {Parcels.Hostile}");
         Assert.Empty(await TextsAsync("#backup-timeline .restorable"));
         await window.ExamineAsync("backup-damaged");
         await window.Page.ClickAsync("nav a[data-view=overview]");
@@ -79,13 +79,13 @@ public sealed class DashboardBackupTests(LocalBrowser browser) : IClassFixture<L
             new VersionStart { Version = "1.8", FirstSeenMs = Start - (9 * Hour) },
             new VersionStart { Version = "1.9", FirstSeenMs = Start - Hour, BeforeMs = Start - Hour - 10_000 },
             new VersionStart { Version = "2.0", FirstSeenMs = Start + (24 * Hour), BeforeMs = Start + (22 * Hour) },
-            new VersionStart { Version = ParcelCluster.Hostile, FirstSeenMs = Start + (61 * Hour), BeforeMs = Start + (61 * Hour) - 10_000 },
+            new VersionStart { Version = Parcels.Hostile, FirstSeenMs = Start + (61 * Hour), BeforeMs = Start + (61 * Hour) - 10_000 },
             new VersionStart { Version = "2.2", FirstSeenMs = Start + (96 * Hour), BeforeMs = Start + (96 * Hour) - 10_000 },
         },
     };
 
     /// <summary>Does what the report of the backup's writer does. A real archive needs days to get such a history.</summary>
-    static void Report(NodeWithTokens node, BackupStatus status) => SetBackup(KeyspaceOf(node.Node), status.Clone());
+    static void Report(ServedDashboard node, BackupStatus status) => SetBackup(KeyspaceOf(node.Node), status.Clone());
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Keyspace")]
     static extern KeyspaceState KeyspaceOf(ClusterNode node);

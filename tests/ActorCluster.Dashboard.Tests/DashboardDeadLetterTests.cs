@@ -85,7 +85,7 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
             await Task.Delay(25, timeout.Token);
     }
 
-    async Task<BrowserWindow> SignInAsync(NodeWithTokens node, string token)
+    async Task<BrowserWindow> SignInAsync(ServedDashboard node, string token)
     {
         var window = await browser.OpenAsync(new Uri(node.Dashboard, "#/dead-letters"));
         await window.ShowsAsync("#live", "Signed out");
@@ -93,7 +93,7 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
         return window;
     }
 
-    Task<NodeWithTokens> StartAsync(bool tokens) => NodeWithTokens.StartAsync(
+    Task<ServedDashboard> StartAsync(bool tokens) => ServedDashboard.StartAsync(
         more: node => (node.Tokens, node.DeadLetterAfter) = (tokens, TimeSpan.FromMilliseconds(50)),
         kinds: kinds => kinds.Add("mail", () => new MailGrain(this)));
 

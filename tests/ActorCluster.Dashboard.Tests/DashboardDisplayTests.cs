@@ -141,13 +141,13 @@ public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, L
     /// <summary>A node that requires no tokens.</summary>
     public sealed class OpenNode : IAsyncLifetime
     {
-        NodeWithTokens _node = null!;
+        ServedDashboard _node = null!;
 
         public HttpClient Http { get; } = new();
 
         public async Task InitializeAsync()
         {
-            _node = await NodeWithTokens.StartAsync(more: options => options.Tokens = false);
+            _node = await ServedDashboard.StartAsync(more: options => options.Tokens = false);
             Http.BaseAddress = _node.Dashboard;
         }
 

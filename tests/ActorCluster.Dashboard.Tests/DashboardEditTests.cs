@@ -2,7 +2,7 @@ using System.Text.Json;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Tables.Typed;
 using static ActorCluster.Dashboard.Tests.PageActions;
-using static ActorCluster.Dashboard.Tests.ParcelCluster;
+using static ActorCluster.Dashboard.Tests.Parcels;
 
 namespace ActorCluster.Dashboard.Tests;
 

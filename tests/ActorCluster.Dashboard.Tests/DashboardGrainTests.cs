@@ -1,12 +1,12 @@
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
-using static ActorCluster.Dashboard.Tests.ParcelCluster;
+using static ActorCluster.Dashboard.Tests.Parcels;
 
 namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>Tests the views for application developers in a real browser, on two nodes.</summary>
-public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser browser) : IClassFixture<ParcelCluster>, IClassFixture<LocalBrowser>
+public sealed class DashboardGrainTests(Parcels cluster, LocalBrowser browser) : IClassFixture<Parcels>, IClassFixture<LocalBrowser>
 {
     [BrowserFact]
     public async Task A_busy_grain_shows_why_its_calls_are_not_batched()

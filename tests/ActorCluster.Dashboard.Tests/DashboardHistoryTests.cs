@@ -62,7 +62,7 @@ public sealed class DashboardHistoryTests(LocalBrowser browser) : IClassFixture<
         Task PlotsAnHourAsync(string card) => window.Page.WaitForSelectorAsync($"{card} .plot[aria-label='A chart of the last 60 minutes']");
     }
 
-    Task<NodeWithTokens> StartAsync() => NodeWithTokens.StartAsync(
+    Task<ServedDashboard> StartAsync() => ServedDashboard.StartAsync(
         more: node => node.Tokens = false, kinds: kinds => kinds.Add<ParcelGrain>("parcel").Add<TopicGrain>("news"), time: _time);
 
     /// <summary>The system's clock and timers, with leaps forward.</summary>

@@ -92,7 +92,7 @@ public sealed class DashboardListTests(OperatorSession session)
     [BrowserFact]
     public async Task A_selection_of_letters_is_retried_and_one_that_fails_again_returns()
     {
-        await session.FailMailAsync("fixed", ParcelCluster.Hostile, "unselected");
+        await session.FailMailAsync("fixed", Parcels.Hostile, "unselected");
         var window = await session.OpenAsync("dead-letters");
         var page = window.Page;
         await page.CheckAsync("#all-letters");
@@ -107,7 +107,7 @@ public sealed class DashboardListTests(OperatorSession session)
         await window.ShowsAsync("#letters-report", "succeeded for 2 letters, and failed for 0");
         await window.ShowsAsync("#letter-rows", "after a retry");
         await UntilAsync(() => Task.FromResult(session.Delivered["fixed"] == 1));
-        Assert.Equal([ParcelCluster.Hostile, "late", "unselected"], await session.LettersAsync());
+        Assert.Equal([Parcels.Hostile, "late", "unselected"], await session.LettersAsync());
         Assert.True(await page.IsDisabledAsync("#retry-letters"));
     }
 

@@ -142,7 +142,7 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
     [BrowserFact]
     public async Task With_tokens_the_page_signs_in_confirms_commands_and_signs_out()
     {
-        await using var node = await NodeWithTokens.StartAsync();
+        await using var node = await ServedDashboard.StartAsync();
         await using var client = await node.ConnectAsync();
         var token = await client.Access.CreateAsync("me", AccessRole.Operator);
 

@@ -11,7 +11,7 @@ public sealed class DashboardTopicTests(LocalBrowser browser) : IClassFixture<Lo
     [BrowserFact]
     public async Task An_operator_skips_a_parked_event_and_rewinds_and_a_writer_cannot()
     {
-        await using var node = await NodeWithTokens.StartAsync(
+        await using var node = await ServedDashboard.StartAsync(
             more: options => options.DeadLetterAfter = TimeSpan.FromMilliseconds(50), kinds: kinds => kinds.Add<PickyGrain>(PickyGrain.KindName));
         await using var first = await node.ConnectAsync();
         var me = await first.Access.CreateAsync("me", AccessRole.Operator);
@@ -46,7 +46,7 @@ public sealed class DashboardTopicTests(LocalBrowser browser) : IClassFixture<Lo
         await window.Page.ClickAsync("dialog button");
     }
 
-    async Task<BrowserWindow> SignInAsync(NodeWithTokens node, string token)
+    async Task<BrowserWindow> SignInAsync(ServedDashboard node, string token)
     {
         var window = await browser.OpenAsync(new Uri(node.Dashboard, "#/topics"));
         await window.ShowsAsync("#live", "Signed out");

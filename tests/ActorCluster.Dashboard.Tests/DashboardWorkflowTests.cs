@@ -11,12 +11,12 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
     const string Markup = "<img src=x onerror=alert(1)>";
     const string Status = "#workflow-cards .state";
 
-    NodeWithTokens _node = null!;
+    ServedDashboard _node = null!;
     ActorClusterClient _client = null!;
 
     public async Task InitializeAsync()
     {
-        _node = await NodeWithTokens.StartAsync(
+        _node = await ServedDashboard.StartAsync(
             more: options => options.RequestTimeout = TimeSpan.FromMinutes(1),
             kinds: kinds =>
             {

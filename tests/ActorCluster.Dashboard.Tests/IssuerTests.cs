@@ -12,7 +12,7 @@ public sealed class IssuerTests(LocalBrowser browser) : IClassFixture<LocalBrows
     [LongFact("ISSUER")]
     public async Task An_OpenID_user_gets_the_rights_of_the_claim_and_appears_in_the_audit_log()
     {
-        await using var node = await NodeWithTokens.StartAsync(Http, o =>
+        await using var node = await ServedDashboard.StartAsync(Http, o =>
             (o.Issuer, o.IssuerClient, o.IssuerScope, o.IssuerRoles) =
                 (Environment.GetEnvironmentVariable("ISSUER"), "dashboard", "openid", "sre=operator,staff=reader"));
         await using var window = await browser.OpenAsync(node.Dashboard);

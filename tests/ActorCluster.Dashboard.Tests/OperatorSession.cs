@@ -17,7 +17,7 @@ public sealed class OperatorSession : IAsyncLifetime
 
     readonly LocalBrowser _browser = new();
     readonly HttpClient _http = new();
-    NodeWithTokens _node = null!;
+    ServedDashboard _node = null!;
     BrowserWindow? _window;
     string _token = "";
 
@@ -28,7 +28,7 @@ public sealed class OperatorSession : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _node = await NodeWithTokens.StartAsync(
+        _node = await ServedDashboard.StartAsync(
             more: node => (node.Partitions, node.RequestTimeout, node.DeadLetterAfter) = (2, TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(50)),
             kinds: kinds => RentalWorkflow.AddTo(kinds.Add<ParcelGrain>("parcel").Add("mail", () => new MailGrain(Delivered))));
         await using var first = await _node.ConnectAsync();
