@@ -6,15 +6,17 @@ namespace ActorCluster.Processes.Tests.Fixture;
 /// <summary>The machine's Chromium in headless mode, shared by the tests of a class. The first test that opens a window starts it.</summary>
 public sealed class LocalBrowser : IAsyncLifetime
 {
-    static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome", "chrome"];
+    /// <summary>The headless shell comes first, because the others also render their own user interface for every window.</summary>
+    static readonly string[] Names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "chrome"];
 
     readonly List<IDisposable> _locks = [];
     IPlaywright? _driver;
     IBrowser? _browser;
 
     /// <summary>The path of the browser, or null if there is none on the PATH.</summary>
-    public static string? Program { get; } = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .SelectMany(_ => Names, Path.Combine).FirstOrDefault(File.Exists);
+    public static string? Program { get; } = Names
+        .SelectMany(_ => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator), (name, folder) => Path.Combine(folder, name))
+        .FirstOrDefault(File.Exists);
 
     public async Task<BrowserWindow> OpenAsync(Uri address, BrowserNewPageOptions? options = null)
     {
