@@ -14,7 +14,7 @@ public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, L
     {
         await using (var without = await browser.OpenAsync(node.Http.BaseAddress!)) await without.ShowsAsync("#sum-backup", "Off");
         var folder = Directory.CreateTempSubdirectory("actorcluster-archive-");
-        using (var cluster = await ProcessCluster.StartAsync(1, nodes: 1, more: _ => ["--backup-to", folder.FullName]))
+        using (var cluster = await new ProcessClusterBuilder(Partitions: 1, "--backup-to", folder.FullName) { Nodes = 1 }.StartAsync())
         {
             await using var window = await browser.OpenAsync(DashboardTests.AddressOf(cluster.Nodes[0]));
             await window.ShowsAsync("#sum-backup", " s");

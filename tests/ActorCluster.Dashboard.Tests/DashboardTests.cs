@@ -85,7 +85,7 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
     [BrowserFact]
     public async Task A_removed_node_is_shown_while_its_replicas_are_missing()
     {
-        using var cluster = await ProcessCluster.StartAsync(2, more: _ => ["--grace-period", "1s"]);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 2, "--grace-period", "1s").StartAsync();
         await using var window = await browser.OpenAsync(AddressOf(cluster.Nodes[0]));
 
         cluster.Kill(cluster.Nodes[2]);

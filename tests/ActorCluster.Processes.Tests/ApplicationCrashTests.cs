@@ -88,12 +88,7 @@ public sealed class ApplicationCrashTests(ApplicationCrashTests.Storage storage,
         var crashes = 0;
         await _cluster.EventuallyAsync(async () =>
         {
-            if (!_node.IsRunning)
-            {
-                Assert.InRange(++crashes, 1, MostCrashes);
-                _node.Start();
-            }
-
+            RestartIfCrashed(ref crashes);
             Assert.Empty(await NewLettersAsync());
             while (waiting is [.., var last] && await HasRungAsync(last)) waiting.RemoveAt(waiting.Count - 1);
             return waiting.Count == 0 ? null : $"up to {waiting.Count} reminders are left after {crashes} crashes";
@@ -149,14 +144,16 @@ public sealed class ApplicationCrashTests(ApplicationCrashTests.Storage storage,
 
         Task RestartUntilAsync(string problem, Func<Task<bool>> condition) => _cluster.EventuallyAsync(async () =>
         {
-            if (!_node.IsRunning)
-            {
-                Assert.InRange(++crashes, 1, MostCrashes);
-                _node.Start();
-            }
-
+            RestartIfCrashed(ref crashes);
             return await condition() ? null : $"{problem} after {crashes} crashes";
         });
+    }
+
+    void RestartIfCrashed(ref int crashes)
+    {
+        if (_node.IsRunning) return;
+        Assert.InRange(++crashes, 1, MostCrashes);
+        _node.Start();
     }
 
     Task RingInnocentsAsync(string prefix, int count) => Task.WhenAll(Enumerable.Range(0, count).Select(async number =>

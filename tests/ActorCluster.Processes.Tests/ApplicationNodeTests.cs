@@ -46,7 +46,7 @@ public sealed class ApplicationNodeTests(ITestOutputHelper output)
         await RunBankAsync(network, scenario => scenario.RunFullAsync());
     }
 
-    static TestNetwork? CreateNetwork() => TestNetwork.WhyNot is null ? new(SplitCluster.StorageNodes + ApplicationScenario.MostNodes) : null;
+    static TestNetwork? CreateNetwork() => TestNetwork.TryCreate(SplitCluster.StorageNodes + ApplicationScenario.MostNodes);
 
     async Task RunShopAsync(TestNetwork? network, Func<ApplicationScenario, Task> run)
     {

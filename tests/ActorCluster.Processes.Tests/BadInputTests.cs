@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
@@ -92,44 +91,6 @@ public sealed class BadInputTests(SharedClusters clusters)
         // The apply loop continues.
         await cluster.WriteAsync(cluster.Nodes[0], key, "1");
         await cluster.ReadsAsync(key, "1");
-    }
-
-    [Theory]
-    [PartitionCounts]
-    public async Task Without_quorum_every_request_ends_in_time_with_an_error_code(int partitions)
-    {
-        var cluster = await clusters.GetAsync(partitions);
-        var (leader, other) = await cluster.LeadersAsync();
-        foreach (var node in cluster.Nodes.Where(n => n != other)) cluster.Kill(node);
-        var watch = Stopwatch.StartNew();
-        var requests = new List<Task<Answer>>();
-        foreach (var deadlineMs in new[] { 300, 1500, 4000 })
-        {
-            for (var i = 0; i < 4; i++)
-            {
-                requests.Add(other.Http.PutAsync($"q{i}", "1", deadlineMs));
-                requests.Add(other.Http.GetAsync($"q{i}", deadlineMs));
-                requests.Add(other.Http.DeleteAsync($"q{i}", deadlineMs));
-            }
-        }
-
-        foreach (var response in await Task.WhenAll(requests))
-        {
-            Assert.True(response.Code is "NoQuorum" or "DeadlineExceeded", $"{response}");
-            Assert.NotEqual(OperationOutcome.Ok, response.Outcome);
-            Assert.NotEqual("", response.Message);
-        }
-
-        // The longest deadline was 4 s; the rest is a margin for a slow machine.
-        Assert.InRange(watch.Elapsed.TotalSeconds, 0, 12);
-
-        // With a long enough deadline, the error names the cause.
-        var late = await other.Http.GetAsync("q0", deadlineMs: 10_000);
-        Assert.True(late.Code == "NoQuorum", $"{late}");
-        var health = await other.Http.HealthAsync();
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, health.Status);
-        await cluster.RestoreAsync();
-        Assert.True((await leader.Http.PutAsync(SharedClusters.Key("q", partitions), "1", HttpNode.LongDeadlineMs)).IsOk);
     }
 
     async Task EachNodeAsync(Func<NodeProcess, Task<Answer>> request, HttpStatusCode status, string code, string inMessage = "")

@@ -32,19 +32,13 @@ public class BankTests(ITestOutputHelper output)
 
     async Task<string> WithCutsAsync(TestNetwork network, string seconds, TimeSpan patience)
     {
-        var data = Directory.CreateTempSubdirectory("actorcluster-bank-");
-        var seeds = Enumerable.Range(0, 3).Select(host => $"{network.AddressOf(host)}:4050").ToArray();
-        var nodes = Enumerable.Range(0, 3).Select(host => new NodeProcess(
-            new NodeSettings($"n{host}", 4050, 8080, string.Join(',', seeds), 3, Path.Combine(data.FullName, $"n{host}"), 16, 10_000, "1s")
-            {
-                Host = network.AddressOf(host),
-                Within = network.On(host),
-                Program = Example.Dll("Bank"),
-            })).ToList();
+        using var cluster =
+            new ProcessClusterBuilder(Partitions: 16) { SnapshotEntries = 10_000, Network = network, Program = Example.Dll("Bank") }.Build();
+        var nodes = cluster.Nodes;
         try
         {
             foreach (var node in nodes) node.Start();
-            var run = Example.RunAsync("Bank", ["--seconds", seconds, "--seeds", .. seeds], patience);
+            var run = Example.RunAsync("Bank", ["--seconds", seconds, "--seeds", .. cluster.Addresses], patience);
             var faults = new Faults(nodes, network);
             while (!run.IsCompleted)
             {
@@ -60,11 +54,6 @@ public class BankTests(ITestOutputHelper output)
         {
             foreach (var node in nodes) output.WriteLine(node.Log());
             throw;
-        }
-        finally
-        {
-            foreach (var node in nodes) node.Dispose();
-            data.Delete(recursive: true);
         }
     }
 }

@@ -26,7 +26,7 @@ public sealed class BrokenNetworkAvailabilityTests(ITestOutputHelper output)
     async Task CheckAsync(Action<TestNetwork> fault)
     {
         using var network = new TestNetwork(3);
-        using var cluster = await ProcessCluster.StartAsync(network, 3, Partitions, _ => []);
+        using var cluster = await new ProcessClusterBuilder(Partitions) { Network = network }.StartAsync();
         await cluster.BalanceLeadersAsync();
 
         fault(network);

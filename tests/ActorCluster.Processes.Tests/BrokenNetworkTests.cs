@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Processes.Tests.Fixture;
 
 namespace ActorCluster.Processes.Tests;
@@ -10,7 +9,7 @@ namespace ActorCluster.Processes.Tests;
 [Collection(nameof(TestNetwork))]
 public sealed class BrokenNetworkTests(BrokenNetworkTests.Scene scene) : IClassFixture<BrokenNetworkTests.Scene>
 {
-    static readonly int Rounds = int.Parse(Environment.GetEnvironmentVariable("NETWORK_ROUNDS") ?? "1", CultureInfo.InvariantCulture);
+    static readonly int Rounds = Sweep.Setting("NETWORK_ROUNDS", 1);
 
     [NetworkFact]
     public Task A_killed_node_rejoins_when_it_restarts() => EndsWellAsync(async cluster =>
@@ -148,7 +147,8 @@ public sealed class BrokenNetworkTests(BrokenNetworkTests.Scene scene) : IClassF
             if (_cluster is null)
             {
                 _network = new TestNetwork(3);
-                _cluster = await ProcessCluster.StartAsync(_network, 3, Partitions, _ => ["--grace-period", $"{Grace.TotalSeconds}s"]);
+                _cluster =
+                    await new ProcessClusterBuilder(Partitions, "--grace-period", $"{Grace.TotalSeconds}s") { Network = _network }.StartAsync();
                 return _cluster;
             }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Checkouts;
 using Xunit.Abstractions;
@@ -28,24 +27,20 @@ public sealed class CheckoutTests(ITestOutputHelper output)
     {
         // An election that only a busy machine causes would make handlers run again during a graceful restart.
         string[] options = [.. SplitCluster.Timeouts, .. Options, QuietLogs];
-        using var network = CreateNetwork(Members);
-        using var cluster = await (network is null
-            ? ProcessCluster.StartAsync(partitions: 6, nodes: Members, more: _ => options, program: Program)
-            : ProcessCluster.StartAsync(network, Members, partitions: 6, _ => options, Program));
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        using var network = TestNetwork.TryCreate(Members);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 6, options) { Network = network, Program = Program }.StartAsync();
+        await using var client = await cluster.ConnectAsync();
         await new CheckoutScenario(client, cluster.Nodes, network, output).RunAsync(Checkouts);
     }
 
     [Fact]
     public async Task G12_A_checkout_takes_effect_once_on_application_nodes()
     {
-        using var network = CreateNetwork(Members + ApplicationNodes);
+        using var network = TestNetwork.TryCreate(Members + ApplicationNodes);
         await using var cluster = await SplitCluster.StartAsync(Program, network, Options);
         cluster.Arguments = _ => [QuietLogs];
         NodeProcess[] applications = [.. Enumerable.Range(Members, ApplicationNodes).Select(host => cluster.Add(host))];
         await cluster.AttachedAsync(applications);
         await new CheckoutScenario(cluster.Client, [.. cluster.Storage, .. applications], network, output).RunAsync(Checkouts);
     }
-
-    static TestNetwork? CreateNetwork(int hosts) => TestNetwork.WhyNot is null ? new(hosts) : null;
 }

@@ -8,7 +8,7 @@ using ActorCluster.Remoting.Tests.Tls;
 
 namespace ActorCluster.Processes.Tests;
 
-/// <summary>Clusters of 0.7.0 upgrade node by node under load, with the steps of the security guide.</summary>
+/// <summary>Clusters of 0.8.0 upgrade node by node under load, with the steps of the security guide.</summary>
 public sealed class ClosingUpgradeTests : IDisposable
 {
     readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-closing-");
@@ -22,7 +22,7 @@ public sealed class ClosingUpgradeTests : IDisposable
     public async Task An_open_cluster_becomes_a_closed_one_without_a_failed_call()
     {
         using var cluster = await StartReleaseAsync([]);
-        await ActorCtlAsync("secret", _directory.FullName);
+        await ActorCtlProcess.SucceedAsync("secret", _directory.FullName);
         string[] closed = ["--cluster-secret", Secret];
 
         // Without Insecure, the node refuses, and can return to the release.
@@ -33,8 +33,7 @@ public sealed class ClosingUpgradeTests : IDisposable
         first.Start();
         Assert.Equal(2, await first.EndAsync());
         Assert.Contains("Add Insecure=true", first.Log(), StringComparison.Ordinal);
-        first.Move(released);
-        await cluster.RestartAsync(first);
+        await cluster.DeployAsync(first, released);
 
         string[] asOperator = ["--seeds", first.Settings.Address, "--token-file", Secret, "--timeout", "60"];
         await using (var anonymous = await ConnectAsync(cluster, new()))
@@ -44,32 +43,21 @@ public sealed class ClosingUpgradeTests : IDisposable
                 && string.Concat(report.Where(char.IsAsciiLetterOrDigit)).Contains("minutes127001", StringComparison.Ordinal) ? null : report);
         }
 
-        var token = (await ActorCtlAsync(["token", "create", "shop", "--role", "writer", .. asOperator])).Trim();
+        var token = (await ActorCtlProcess.SucceedAsync(["token", "create", "shop", "--role", "writer", .. asOperator])).Trim();
         await using var client = await ConnectAsync(cluster, new() { Token = token });
         await RollUnderLoadAsync(cluster, client, closed, token);
 
         Assert.Contains('.', token);
         Assert.Equal(ErrorCode.UnknownCaller, (await Assert.ThrowsAsync<NotExecutedException>(() => ConnectAsync(cluster, new()))).Code);
-        Assert.Contains("7", await ActorCtlAsync(["grain", "call", "counter", "a", "CounterAdd", """{"amount":7}""", .. asOperator]));
+        var sum = await ActorCtlProcess.SucceedAsync(["grain", "call", "counter", "a", "CounterAdd", """{"amount":7}""", .. asOperator]);
+        Assert.Contains("7", sum);
     }
 
     [LongFact(FullSuite.Variable)]
-    public async Task A_cluster_with_tokens_upgrades_with_its_settings_unchanged()
-    {
-        await File.WriteAllTextAsync(Secret, TestSecret.Text);
-        string[] settings = ["--cluster-secret", Secret, "--tokens", "true"];
-        using var cluster = await StartReleaseAsync(settings, TestSecret.Text);
+    public Task A_cluster_with_tokens_upgrades_with_its_settings_unchanged() => UpgradeClosedAsync("--cluster-secret", Secret, "--tokens", "true");
 
-        // The release makes a local caller an operator until a token has that role.
-        string token;
-        await using (var first = await ConnectAsync(cluster, new())) token = await first.Access.CreateAsync("me", AccessRole.Operator);
-        await using var client = await ConnectAsync(cluster, new() { Token = token });
-
-        // A node that has lost its directory knows no member, and gets snapshots from the release.
-        cluster.Kill(cluster.Nodes[0]);
-        cluster.Nodes[0].Wipe();
-        await RollUnderLoadAsync(cluster, client, settings, token);
-    }
+    [LongFact("ROLLOUTS")]
+    public Task A_cluster_with_only_a_secret_upgrades_with_its_settings_unchanged() => UpgradeClosedAsync("--cluster-secret", Secret);
 
     [LongFact("ROLLOUTS")]
     public async Task A_cluster_with_mutual_TLS_upgrades_with_its_settings_unchanged()
@@ -84,37 +72,45 @@ public sealed class ClosingUpgradeTests : IDisposable
         await RollUnderLoadAsync(cluster, client, settings);
     }
 
+    async Task UpgradeClosedAsync(params string[] settings)
+    {
+        await File.WriteAllTextAsync(Secret, TestSecret.Text);
+        using var cluster = await StartReleaseAsync(settings, TestSecret.Text);
+
+        string token;
+        await using (var first = await ConnectAsync(cluster, new() { Token = TestSecret.Text }))
+            token = await first.Access.CreateAsync("me", AccessRole.Operator);
+        await using var client = await ConnectAsync(cluster, new() { Token = token });
+
+        // A node that has lost its directory knows no member, and gets snapshots from the release.
+        cluster.Kill(cluster.Nodes[0]);
+        cluster.Nodes[0].Wipe();
+        await RollUnderLoadAsync(cluster, client, settings, token);
+    }
+
     static async Task<ProcessCluster> StartReleaseAsync(string[] settings, string? token = null)
     {
-        var release = await Checkout.BuildReleaseAsync("0.7.0");
-        var dll = Path.Combine(release.Root, "src", "ActorCluster.Node", "bin", release.Configuration, "net10.0", "ActorCluster.Node.dll");
-        return await ProcessCluster.StartAsync(partitions: 2, snapshotEntries: 20, more: _ => settings, token: token, start: nodes =>
+        var release = await Checkout.BuildReleaseAsync("0.8.0");
+        return await new ProcessClusterBuilder(Partitions: 2, settings)
         {
-            foreach (var node in nodes) node.Move(node.Settings with { NodeDll = dll });
-            return Task.CompletedTask;
-        });
+            SnapshotEntries = 20,
+            Configure = node => node with { NodeDll = release.StandaloneNode, Token = token },
+        }.StartAsync();
     }
 
     static Task<ActorClusterClient> ConnectAsync(ProcessCluster cluster, ActorClusterClientOptions options) =>
         ActorClusterClient.ConnectAsync(cluster.Addresses, options with { RequestTimeout = ProcessCluster.Patience });
 
-    static async Task<string> ActorCtlAsync(params string[] arguments)
-    {
-        var (code, output, errors) = await ActorCtlProcess.RunAsync(arguments);
-        Assert.True(code == 0, errors);
-        return output;
-    }
-
     /// <summary>Restarts each node with this build, while a client writes one key after another. A failed call fails the test.</summary>
     async Task RollUnderLoadAsync(ProcessCluster cluster, ActorClusterClient client, string[] settings, string? token = null)
     {
+        var starting = Task.CompletedTask;
         var rolling = Task.Run(async () =>
         {
             foreach (var node in cluster.Nodes)
             {
                 if (node.IsRunning) Assert.Equal(0, await cluster.StopAsync(node));
-                node.Move(node.Settings with { NodeDll = null, More = settings, Token = token });
-                await cluster.RestartAsync(node);
+                await (starting = cluster.DeployAsync(node, node.Settings with { NodeDll = null, More = settings, Token = token }));
                 await cluster.EventuallyAsync(async () => (await client.Admin.PartitionsAsync()).Partitions_.All(
                     info => info.UnderWay.Length == 0 && info.Partition.Replicas.Count == cluster.Nodes.Count) ? null : "a replica is missing");
             }
@@ -125,7 +121,9 @@ public sealed class ClosingUpgradeTests : IDisposable
         while (!rolling.IsCompleted)
         {
             await client.Kv.PutAsync($"load/{_written++}", new byte[1], Soon);
-            await Task.WhenAny(rolling, Task.Delay(10));
+
+            // Most of the time, a node only starts its runtime.
+            await Task.Delay(starting.IsCompleted ? 10 : 100);
         }
 
         await rolling;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Processes.Tests.Fixture;
@@ -22,7 +21,7 @@ public sealed class ConstantDataTests(ITestOutputHelper output) : IDisposable
     [LongFact(Minutes)]
     public async Task Memory_disk_and_partitions_level_off_and_no_call_fails()
     {
-        var minutes = int.Parse(Environment.GetEnvironmentVariable(Minutes)!, CultureInfo.InvariantCulture);
+        var minutes = Sweep.Setting(Minutes, 0);
         string[] options =
         [
             "--grains-on", "disk", "--split-megabytes", "4", "--max-log-megabytes", "512", "--grain-idle", "1m", "--grace-period", "10m",
@@ -30,9 +29,13 @@ public sealed class ConstantDataTests(ITestOutputHelper output) : IDisposable
         ];
 
         // The replies of the keyed calls alone would fill these nodes in half an hour.
-        using var cluster = await ProcessCluster.StartAsync(
-            partitions: 2, snapshotEntries: 10_000, more: _ => options, heapBytes: 384 * MiB, program: typeof(TabGrain).Assembly.Location);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = TimeSpan.FromSeconds(30) });
+        using var cluster = await new ProcessClusterBuilder(Partitions: 2, options)
+        {
+            SnapshotEntries = 10_000,
+            HeapBytes = 384 * MiB,
+            Program = typeof(TabGrain).Assembly.Location,
+        }.StartAsync();
+        await using var client = await cluster.ConnectAsync(timeoutSeconds: 30);
         var load = new TabLoad(client);
         List<Sample> samples = [];
         using var stop = new CancellationTokenSource();

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Processes.Tests.Fixture;
@@ -14,7 +13,6 @@ public sealed class ContinuousBackupTests(ITestOutputHelper output) : IDisposabl
     const string Points = "BACKUP_POINTS";
 
     static readonly string Host = typeof(TellerGrain).Assembly.Location;
-    static readonly ActorClusterClientOptions Patient = new() { RequestTimeout = TimeSpan.FromSeconds(30) };
 
     readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-bank-").FullName;
     readonly TellerLoad _load = new(accounts: 12, TimeProvider.System, Random.Shared.Next);
@@ -29,20 +27,20 @@ public sealed class ContinuousBackupTests(ITestOutputHelper output) : IDisposabl
     [LongFact(Points)]
     public async Task A_bank_is_restored_to_many_points_after_every_disk_was_deleted()
     {
-        var count = int.Parse(Environment.GetEnvironmentVariable(Points)!, CultureInfo.InvariantCulture);
+        var count = Sweep.Setting(Points, 0);
         Directory.CreateSymbolicLink(Mount, Directory.CreateDirectory(Volume).FullName);
         await RunBankAsync();
 
-        await RunAsync("backup", "verify", Volume);
+        await ActorCtlProcess.SucceedAsync("backup", "verify", Volume);
         var times = await BackupContents.TimesAsync(new BackupFolder(Volume));
         output.WriteLine($"{_load.Acknowledged} transfers, {times.Count} points");
         Assert.True(times.Count >= count);
         var kinds = new HashSet<string>(StringComparer.Ordinal);
         foreach (var timeMs in Enumerable.Range(1, count).Select(i => times[(i * times.Count / count) - 1]))
         {
-            using var target = await ProcessCluster.StartAsync(partitions: 2, nodes: 1, program: Host);
-            await RunAsync("--node", target.Addresses.First(), "backup", "restore", Volume, "--at", BackupPoint.Format(timeMs));
-            await using var client = await ActorClusterClient.ConnectAsync(target.Addresses, Patient);
+            using var target = await new ProcessClusterBuilder(Partitions: 2) { Nodes = 1, Program = Host }.StartAsync();
+            await ActorCtlProcess.SucceedAsync("--node", target.Addresses.First(), "backup", "restore", Volume, "--at", BackupPoint.Format(timeMs));
+            await using var client = await target.ConnectAsync(timeoutSeconds: 30);
             await _load.CheckRestoredAsync(client, timeMs);
             kinds.UnionWith((await BackupContents.OfAsync(new BackupFolder(Volume), timeMs)).Select(line => line.Split(' ')[0]));
         }
@@ -52,8 +50,8 @@ public sealed class ContinuousBackupTests(ITestOutputHelper output) : IDisposabl
 
     async Task RunBankAsync()
     {
-        using var cluster = await ProcessCluster.StartAsync(3, more: _ => ["--backup-to", Mount, "--backup-interval", "300ms"], program: Host);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, Patient);
+        using var cluster = await new ProcessClusterBuilder(3, "--backup-to", Mount, "--backup-interval", "300ms") { Program = Host }.StartAsync();
+        await using var client = await cluster.ConnectAsync(timeoutSeconds: 30);
         using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(10));
         var callers = Task.WhenAll(Enumerable.Range(0, 6).Select(async _ =>
         {
@@ -104,11 +102,5 @@ public sealed class ContinuousBackupTests(ITestOutputHelper output) : IDisposabl
     {
         var before = _load.Acknowledged;
         return UntilAsync(() => _load.Acknowledged > before + 20);
-    }
-
-    static async Task RunAsync(params string[] arguments)
-    {
-        var (code, text, errors) = await ActorCtlProcess.RunAsync(arguments);
-        Assert.True(code == 0, text + errors);
     }
 }

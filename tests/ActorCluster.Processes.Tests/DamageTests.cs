@@ -1,11 +1,11 @@
-using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;
 
-/// <summary>Tests data loss on disk: other nodes repair it, or an operator recovers manually when a majority is permanently lost.</summary>
+/// <summary>Damages the data directory of one node, which the other nodes repair.</summary>
 public sealed class DamageTests(ITestOutputHelper log)
 {
     /// <summary>Enough keys of <see cref="ValueOf"/> that even a snapshot of two thirds of them has row files.</summary>
@@ -21,8 +21,8 @@ public sealed class DamageTests(ITestOutputHelper log)
     [Fact]
     public async Task A_node_with_a_damaged_file_of_any_kind_repairs_itself_or_does_not_start()
     {
-        using var cluster = await ProcessCluster.StartAsync(
-            partitions: 1, snapshotEntries: 20, more: _ => ["--keys-on", "disk", "--leader-balance-after", "200ms"]);
+        string[] options = ["--keys-on", "disk", "--leader-balance-after", "200ms"];
+        using var cluster = await new ProcessClusterBuilder(Partitions: 1, options) { SnapshotEntries = 20 }.StartAsync();
         var uid = (await cluster.Nodes[0].Http.PartitionsAsync())![0].Replicas[0];
         var preferred = (await cluster.MembershipAsync()).Members.Single(member => member.Uid == uid).Name;
         var (victim, other) = (cluster.Nodes.Single(node => node.Name == preferred), cluster.Nodes.First(node => node.Name != preferred));
@@ -88,7 +88,7 @@ public sealed class DamageTests(ITestOutputHelper log)
     [Fact]
     public async Task A15_A_node_whose_log_was_damaged_starts_is_repaired_by_the_others_and_serves()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 2, snapshotEntries: 10_000);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 2) { SnapshotEntries = 10_000 }.StartAsync();
         var keys = Enumerable.Range(0, 20).Select(i => $"to-damage-{i}").ToList();
         foreach (var key in keys) await cluster.WriteAsync(cluster.Nodes[0], key, key);
         var damaged = cluster.Nodes[0];
@@ -106,8 +106,7 @@ public sealed class DamageTests(ITestOutputHelper log)
         await cluster.RestartAsync(damaged);
         Assert.Contains("lost durable data", damaged.Log(), StringComparison.Ordinal);
         Assert.Contains("is suspect", damaged.Log(), StringComparison.Ordinal);
-        await cluster.EventuallyAsync(
-            () => Task.FromResult(damaged.Log().Contains("is trusted again", StringComparison.Ordinal) ? null : "it is still suspect"));
+        await damaged.LineAsync("is trusted again");
 
         // The repaired node counts toward the quorum again: two nodes still commit after the third is killed.
         cluster.Kill(cluster.Nodes[1]);
@@ -119,13 +118,13 @@ public sealed class DamageTests(ITestOutputHelper log)
     [Fact]
     public async Task A_copy_of_a_directory_from_after_its_last_start_is_repaired_by_the_leader()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 1, snapshotEntries: 10_000);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 1) { SnapshotEntries = 10_000 }.StartAsync();
         var (leader, victim) = await cluster.LeadersAsync();
         var directory = victim.Settings.DataDirectory;
         victim.Pause();
 
         // File.Copy would fail on the node's locks.
-        using (var copying = Process.Start("cp", ["-R", directory, directory + "-old"])) await copying.WaitForExitAsync();
+        await Command.TryAsync(".", "cp", "-R", directory, directory + "-old");
         victim.Resume();
         for (var key = 0; key < 5; key++) await cluster.WriteAsync(victim, $"late{key}", "1");
         var (commit, _) = await cluster.ProgressAsync();
@@ -141,42 +140,6 @@ public sealed class DamageTests(ITestOutputHelper log)
         cluster.Kill(leader);
         await cluster.WriteAsync(victim, "without-the-leader", "1");
         await cluster.ReadsAsync("late4", "1");
-    }
-
-    [Fact]
-    public async Task The_last_replica_of_three_is_recovered_manually_and_serves_alone()
-    {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 2, snapshotEntries: 15);
-        var keys = Enumerable.Range(0, 40).Select(i => $"r{i}").ToList();
-        foreach (var key in keys) await cluster.WriteAsync(cluster.Nodes[0], key, key);
-        foreach (var key in keys) await cluster.ReadsAsync(key, key); // so that each replica has all of them
-        var last = cluster.Nodes[2];
-        string[] recover = ["raft", "recover", last.Settings.DataDirectory, "--all-groups", "--by", "a test", "--reason", "two disks burnt"];
-
-        // Recovery is rejected while the node runs, and without the flag that acknowledges its cost.
-        Assert.Contains("locked", (await ActorCtlProcess.RunAsync([.. recover, "--the-others-are-lost-for-ever"])).Errors, StringComparison.Ordinal);
-        foreach (var node in cluster.Nodes) await cluster.StopAsync(node);
-        foreach (var node in cluster.Nodes.Take(2)) node.Wipe();
-        var refused = await ActorCtlProcess.RunAsync(recover);
-        Assert.Equal(1, refused.Code);
-        Assert.Contains("Nothing was done", refused.Errors, StringComparison.Ordinal);
-
-        var done = await ActorCtlProcess.RunAsync([.. recover, "--the-others-are-lost-for-ever"]);
-        Assert.True(done.Code == 0, done.Errors);
-        Assert.Contains("is now the only voter", done.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("may be issued again", done.Output, StringComparison.Ordinal);
-
-        cluster.Start(last);
-        await cluster.HealthyAsync(last);
-        foreach (var key in keys) await cluster.ReadsAsync(key, key);
-        await cluster.WriteAsync(last, "r-after", "1");
-        await cluster.ReadsAsync("r-after", "1");
-
-        await cluster.StopAsync(last);
-        var (_, output, _) = await ActorCtlProcess.RunAsync("raft", "inspect", last.Settings.DataDirectory, "--json");
-        using var report = JsonDocument.Parse(output);
-        Assert.All(report.RootElement.GetProperty("groups").EnumerateArray(), g =>
-            Assert.Contains("by a test: two disks burnt", g.GetProperty("forcedRecovery").GetString(), StringComparison.Ordinal));
     }
 
     static async Task<bool> LeadsAsync(NodeProcess node) => (await node.Http.GroupsAsync())?.Any(group => group.IsPartition && group.Leads) == true;

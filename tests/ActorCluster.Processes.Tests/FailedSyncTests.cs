@@ -23,7 +23,12 @@ public sealed class FailedSyncTests(ITestOutputHelper output)
         output.WriteLine($"syncs fail by {disk.GetType().Name}");
         using (disk)
         {
-            using var cluster = await ProcessCluster.StartAsync(partitions: 1, nodes: 1, on: disk);
+            using var cluster = await new ProcessClusterBuilder(Partitions: 1)
+            {
+                Nodes = 1,
+                Directory = disk.Directory,
+                Configure = settings => settings with { Within = disk.Within },
+            }.StartAsync();
             var node = cluster.Nodes[0];
             await cluster.WriteAsync(node, "before", Value);
             cluster.MayEnd(node);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ActorCluster.Processes.Tests;
@@ -13,8 +14,8 @@ public sealed class GpsTrackerTests(GpsTrackerTests.Tracker tracker, LocalBrowse
     public async Task A_second_web_server_receives_the_moves_of_all_devices()
     {
         var url = $"http://{Ports.TakeAddress()}";
-        using var web = new ExampleTerminal("GPSTracker", "--connect", tracker.Address, "--urls", url);
-        await web.ShowsAsync(Ready);
+        using var web = Example.Start("GPSTracker", "--connect", tracker.Address, "--urls", url);
+        await web.LineAsync(Ready);
         var reports = new ConcurrentQueue<Report>();
         await using var connection = new HubConnectionBuilder().WithUrl($"{url}/locationHub").Build();
         connection.On<Batch>("locationUpdates", batch => batch.Messages.ForEach(reports.Enqueue));
@@ -38,7 +39,7 @@ public sealed class GpsTrackerTests(GpsTrackerTests.Tracker tracker, LocalBrowse
 
     public sealed class Tracker : IAsyncLifetime
     {
-        ExampleTerminal? _program;
+        ChildProcess? _program;
 
         public string Address { get; } = Ports.TakeAddress();
 
@@ -46,8 +47,8 @@ public sealed class GpsTrackerTests(GpsTrackerTests.Tracker tracker, LocalBrowse
 
         public Task InitializeAsync()
         {
-            _program = new ExampleTerminal("GPSTracker", "--listen", Address, "--urls", Url, "--devices", "8");
-            return _program.ShowsAsync(Ready);
+            _program = Example.Start("GPSTracker", "--listen", Address, "--urls", Url, "--devices", "8");
+            return _program.LineAsync(Ready);
         }
 
         public Task DisposeAsync()

@@ -1,10 +1,7 @@
-using System.Diagnostics;
-using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Admin;
-using ActorCluster.Testing.Commands;
 using ActorCluster.Testing.Transactions;
 using Xunit.Abstractions;
 
@@ -20,52 +17,21 @@ public sealed class GrainTransactionTests(ITestOutputHelper output) : IDisposabl
 
     static readonly TimeSpan FaultLasts = TimeSpan.FromSeconds(2);
     static readonly string Host = typeof(PurseGrain).Assembly.Location;
-    static readonly ActorClusterClientOptions Patient = new() { RequestTimeout = TimeSpan.FromSeconds(20) };
 
     readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-purses-").FullName;
     readonly PurseLoad _load = new(purses: 24, Random.Shared.Next);
 
-    [Fact]
-    public async Task The_bank_account_example_keeps_its_total_and_rejects_an_overdraft()
-    {
-        var text = await Example.RunAsync("BankAccount", [], TimeSpan.FromMinutes(4));
-        Assert.Contains("cannot pay 10000", text, StringComparison.Ordinal);
-        Assert.Contains("The accounts hold 6000 credits.", text, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task The_bank_account_example_keeps_its_total_through_kills()
-    {
-        var patience = TimeSpan.FromMinutes(4);
-        foreach (var transfers in new[] { 2, 9 })
-        {
-            using var bank = Process.Start(new ProcessStartInfo("dotnet", [Example.Dll("BankAccount"), _folder]) { RedirectStandardOutput = true })!;
-            try
-            {
-                for (var i = 0; i < transfers; i++) Assert.NotNull(await bank.StandardOutput.ReadLineAsync().WaitAsync(patience));
-            }
-            finally
-            {
-                bank.Kill();
-                await bank.WaitForExitAsync();
-            }
-        }
-
-        Assert.NotEmpty(Directory.EnumerateFileSystemEntries(_folder));
-        Assert.Contains("The accounts hold 6000 credits.", await Example.RunAsync("BankAccount", [_folder], patience), StringComparison.Ordinal);
-    }
-
     [LongFact(Seconds)]
     public async Task Transactions_are_serializable_and_backups_are_whole_while_nodes_fail_and_partitions_change()
     {
-        var backups = await RunAsync(TimeSpan.FromSeconds(int.Parse(Environment.GetEnvironmentVariable(Seconds)!, CultureInfo.InvariantCulture)));
+        var backups = await RunAsync(TimeSpan.FromSeconds(Sweep.Setting(Seconds, 0)));
         output.WriteLine($"{backups.Count} backups; {string.Join(", ", _load.Seen.OrderBy(seen => seen.Key, StringComparer.Ordinal))}");
         Assert.NotEmpty(backups);
         Assert.Superset(new HashSet<string> { "method: Ok", "block: Ok", "audit: Ok", "read-only: Ok" }, _load.Seen.Keys.ToHashSet());
         foreach (var backup in backups.TakeLast(3))
         {
-            using var target = await ProcessCluster.StartAsync(partitions: 3, nodes: 1, program: Host);
-            await using var client = await ActorClusterClient.ConnectAsync(target.Addresses, Patient);
+            using var target = await new ProcessClusterBuilder(Partitions: 3) { Nodes = 1, Program = Host }.StartAsync();
+            await using var client = await target.ConnectAsync(timeoutSeconds: 20);
             await client.Backups.RestoreAsync(backup);
             Assert.NotEqual(0, await client.ListGrains("purse").CountAsync());
             await _load.AuditAsync(client);
@@ -76,12 +42,10 @@ public sealed class GrainTransactionTests(ITestOutputHelper output) : IDisposabl
 
     async Task<List<BackupFolder>> RunAsync(TimeSpan duration)
     {
-        using var network = TestNetwork.WhyNot is null ? new TestNetwork(Nodes) : null;
+        using var network = TestNetwork.TryCreate(Nodes);
         if (network is null) output.WriteLine($"Network partitions are omitted: {TestNetwork.WhyNot}");
-        using var cluster = await (network is null
-            ? ProcessCluster.StartAsync(Partitions, nodes: Nodes, program: Host)
-            : ProcessCluster.StartAsync(network, Nodes, Partitions, _ => [], Host));
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, Patient);
+        using var cluster = await new ProcessClusterBuilder(Partitions) { Nodes = Nodes, Network = network, Program = Host }.StartAsync();
+        await using var client = await cluster.ConnectAsync(timeoutSeconds: 20);
         using var stop = new CancellationTokenSource(duration);
         var changes = new PartitionChanges(client, mostPartitions: 3 * Partitions, 1);
         var (faults, backups) = (new Faults(cluster.Nodes, network), new List<BackupFolder>());
@@ -90,7 +54,7 @@ public sealed class GrainTransactionTests(ITestOutputHelper output) : IDisposabl
             .. Enumerable.Range(0, 8).Select(_ => RepeatAsync(TimeSpan.Zero, () => _load.BankStepAsync(client))),
             .. Enumerable.Range(0, 4).Select(caller => RepeatAsync(TimeSpan.FromMilliseconds(20), () => _load.ListStepAsync(client, caller))),
             changes.GoOnAsync(TimeSpan.FromSeconds(1), stop.Token),
-            RepeatAsync(FaultLasts, async () => output.WriteLine(await faults.HappenAsync(FaultLasts))),
+            faults.GoOnAsync(FaultLasts, output.WriteLine, stop.Token),
             RepeatAsync(FaultLasts, BackUpAsync),
         ]);
         await cluster.RestoreAsync();

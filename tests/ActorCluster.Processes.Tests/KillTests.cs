@@ -13,7 +13,7 @@ namespace ActorCluster.Processes.Tests;
 public sealed class KillTests(SharedClusters clusters, ITestOutputHelper output)
 {
     static readonly TimeSpan BackWithin = TimeSpan.FromSeconds(15);
-    static readonly int Rounds = int.Parse(Environment.GetEnvironmentVariable("KILL_ROUNDS") ?? "2", CultureInfo.InvariantCulture);
+    static readonly int Rounds = Sweep.Setting("KILL_ROUNDS", 2);
     static readonly ulong Seed = ulong.Parse(Environment.GetEnvironmentVariable("KILL_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     [Theory]

@@ -31,8 +31,10 @@ public sealed class LargeResponseTests : IAsyncLifetime
 
     string Api => $"http://127.0.0.1:{Node.Settings.HttpPort}/v1";
 
-    public async Task InitializeAsync() => _cluster = await ProcessCluster.StartAsync(
-        partitions: 4, snapshotEntries: 10_000, nodes: 1, more: _ => ["--dynamodb", _dynamoDb], heapBytes: HeapBytes);
+    public async Task InitializeAsync() =>
+        _cluster =
+            await new ProcessClusterBuilder(Partitions: 4, "--dynamodb", _dynamoDb) { Nodes = 1, SnapshotEntries = 10_000, HeapBytes = HeapBytes }
+            .StartAsync();
 
     public Task DisposeAsync()
     {

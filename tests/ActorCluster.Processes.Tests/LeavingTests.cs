@@ -19,7 +19,7 @@ public sealed class LeavingTests(SharedClusters clusters, ITestOutputHelper outp
         foreach (var node in cluster.Nodes)
         {
             load.Spare(node);
-            Assert.Equal(0, await cluster.StopAsync(node));
+            Assert.Equal(0, await load.Through(cluster.StopAsync(node)));
             await load.MakesProgressAsync(20, ProcessCluster.Patience);
             await cluster.RestartAsync(node);
             load.Spare(null);
@@ -40,16 +40,15 @@ public sealed class LeavingTests(SharedClusters clusters, ITestOutputHelper outp
     [Fact]
     public async Task G7_A_drained_node_fails_no_request_and_exits_automatically()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 4, nodes: 4, placementInterval: "100ms");
+        using var cluster = await new ProcessClusterBuilder(Partitions: 4, "--placement-interval", "100ms") { Nodes = 4 }.StartAsync();
         await using var load = await Load.StartAsync(cluster, "drain", HttpNode.LongDeadlineMs);
         await load.MakesProgressAsync(50, ProcessCluster.Patience);
         var leaver = cluster.Nodes[1];
         cluster.MayEnd(leaver);
-        var (code, said, errors) = await ActorCtlProcess.RunAsync("drain", leaver.Name, "--seeds", cluster.Nodes[0].Settings.Address);
-        Assert.True(code == 0, errors);
+        var said = await load.Through(ActorCtlProcess.SucceedAsync("drain", leaver.Name, "--seeds", cluster.Nodes[0].Settings.Address));
         Assert.Contains("n2 is leaving", said, StringComparison.Ordinal);
         load.Spare(leaver);
-        Assert.Equal(0, await leaver.EndAsync());
+        Assert.Equal(0, await load.Through(leaver.EndAsync()));
         await load.MakesProgressAsync(50, ProcessCluster.Patience);
         output.WriteLine(await load.JudgeAsync());
         load.NothingFailed();

@@ -14,7 +14,7 @@ public sealed class MemoryTests
     [Fact]
     public async Task Nodes_with_a_small_heap_reject_what_does_not_fit_and_survive()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 16, snapshotEntries: 10_000, heapBytes: HeapBytes);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 16) { SnapshotEntries = 10_000, HeapBytes = HeapBytes }.StartAsync();
         var (stored, unsure) = await FillAsync(cluster, "a");
         Assert.True(stored.Count > 10, $"only {stored.Count} MiB were taken");
         await ReadAsync(cluster, stored);
@@ -62,6 +62,7 @@ public sealed class MemoryTests
                 if (response.Code != "Overloaded") continue; // a slow machine may cause timeouts
                 Assert.True(response.Status == HttpStatusCode.ServiceUnavailable || response.Outcome == OperationOutcome.Unknown, $"{response}");
                 if (response.Message.Contains("stored state", StringComparison.Ordinal)) Volatile.Write(ref isFull, true);
+                else await Task.Delay(100); // a client backs off while the node is busy
             }
         }));
         return (stored, unsure);

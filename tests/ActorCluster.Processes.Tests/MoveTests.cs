@@ -12,13 +12,13 @@ public sealed class MoveTests(ITestOutputHelper output)
     [LongFact("KILL_ROUNDS")]
     public async Task Kill_9_while_replicas_move_loses_nothing_and_the_moves_end()
     {
-        using var cluster = await ProcessCluster.StartAsync(Partitions, snapshotEntries: 20, placementInterval: "100ms");
+        using var cluster = await new ProcessClusterBuilder(Partitions, "--placement-interval", "100ms") { SnapshotEntries = 20 }.StartAsync();
         await using var load = await Load.StartAsync(cluster, "move");
         await load.MakesProgressAsync(100, ProcessCluster.Patience);
 
         // Kill the node that receives replicas during the first moves, then two nodes that give them up.
         var newcomer = cluster.Join();
-        await cluster.EventuallyAsync(async () => await ReplicasOfAsync(newcomer) is > 0 ? null : $"{newcomer.Name} is given no replicas");
+        await UntilAsync(async () => await ReplicasOfAsync(newcomer) > 0, cluster.Logs);
         foreach (var victim in new[] { newcomer, cluster.Nodes[0], cluster.Nodes[1] })
         {
             cluster.Kill(victim);

@@ -1,6 +1,5 @@
-using System.Diagnostics;
-using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using ActorCluster.Testing.Observers;
 
 namespace ActorCluster.Processes.Tests;
@@ -13,19 +12,12 @@ public sealed class ObserverKillTests
     [LongFact("OBSERVER_KILLS")]
     public async Task A_thousand_observers_outlive_each_node_and_a_killed_client_is_removed()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 3, nodes: 3, program: Host);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        using var cluster = await new ProcessClusterBuilder(Partitions: 3) { Program = Host }.StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var (bulletin, readers) = (client.Bulletin("news"), Enumerable.Range(0, 1_000).Select(_ => new BulletinReader()).ToList());
         await bulletin.Watch([.. readers.Select(reader => reader.On(client))]);
-        using var victim = Process.Start("dotnet", [Host, "watch", "news", .. cluster.Addresses]);
-        try
-        {
+        using (Command.Start(".", "dotnet", [Host, "watch", "news", .. cluster.Addresses]))
             await UntilAsync(bulletin.Readers, count => count == 1_001);
-        }
-        finally
-        {
-            victim.Kill();
-        }
 
         foreach (var node in cluster.Nodes)
         {

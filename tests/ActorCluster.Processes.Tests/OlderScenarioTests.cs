@@ -14,7 +14,7 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task Legacy_clients_find_the_leader_before_and_after_it_is_killed()
     {
         var cluster = await clusters.GetAsync(16);
-        using var client = new OlderClient(cluster);
+        var client = new OlderClient(cluster);
         var (leader, followers) = await client.LeaderAsync();
         var (x, y, table) = (SharedClusters.Key("x", 0), SharedClusters.Key("y", 0), SharedClusters.Key("music", 0));
 
@@ -43,7 +43,6 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task A1_A2_One_leader_and_two_followers_remain_stable()
     {
         var (cluster, client) = await StartAsync();
-        using var _ = client;
         await cluster.BalanceLeadersAsync();
         var (leader, followers) = await client.LeaderAsync();
         Assert.Equal(2, followers.Count);
@@ -63,7 +62,6 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task B2_C2_Writes_advance_the_log_and_reach_all_nodes()
     {
         var (_, client) = await StartAsync();
-        using var _ = client;
         var (leader, _) = await client.LeaderAsync();
         var before = (await client.StatusAsync(leader))!;
         foreach (var key in new[] { "t2", "o1", "o2", "o3" }) Assert.Equal(200, (await client.SetAsync(leader, key, key)).Status);
@@ -79,7 +77,6 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task D1_P1_A_follower_that_was_stopped_catches_up()
     {
         var (cluster, client) = await StartAsync();
-        using var _ = client;
         var keys = Enumerable.Range(1, 10).Select(i => $"k{i}").ToList();
         foreach (var key in keys.Take(5)) await client.WriteAsync(key, key);
         var (leader, followers) = await client.LeaderAsync();
@@ -99,7 +96,6 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task E1_F1_F2_P3_Only_writes_that_reach_a_majority_are_committed()
     {
         var (cluster, client) = await StartAsync();
-        using var _ = client;
         var (leader, followers) = await client.LeaderAsync();
         cluster.Kill(followers[0]);
         await client.WriteAsync("f_majority", "1");
@@ -124,7 +120,6 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task G1_P2_A_killed_leader_comes_back_as_a_follower()
     {
         var (cluster, client) = await StartAsync();
-        using var _ = client;
         var (leader, _) = await client.LeaderAsync();
         await client.WriteAsync("lc1", "10");
         cluster.Kill(leader);
@@ -142,7 +137,6 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task H1_P4_S1_Each_entry_is_applied_once_also_over_snapshots_and_restarts()
     {
         var (cluster, client) = await StartAsync();
-        using var _ = client;
         var (leader, followers) = await client.LeaderAsync();
         await AppliesOnceAsync();
         foreach (var i in Enumerable.Range(1, 60)) await client.WriteAsync($"s{i}", $"{i}");
@@ -172,7 +166,6 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
     public async Task Tables_are_identical_on_all_nodes_regardless_of_writer_and_leader()
     {
         var (cluster, client) = await StartAsync();
-        using var _ = client;
         var table = SharedClusters.Key("songs", 1);
         await client.DoneAsync(cluster.Nodes[0], "create-table", new { table_name = table, partition_key_name = "pk" });
         await Task.WhenAll(cluster.Nodes.Select(

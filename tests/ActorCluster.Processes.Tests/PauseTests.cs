@@ -10,7 +10,7 @@ public sealed class PauseTests(SharedClusters clusters, ITestOutputHelper output
     [Fact]
     public async Task A_leader_under_SIGSTOP_for_longer_than_its_lease_serves_no_stale_read()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 1, leaseReads: true);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 1, "--lease-reads", "true").StartAsync();
         await NothingIsStaleAfterAPauseAsync(cluster, partitions: 1);
     }
 
@@ -50,8 +50,8 @@ public sealed class PauseTests(SharedClusters clusters, ITestOutputHelper output
     {
         var cluster = await clusters.GetAsync(16);
         await using var load = await Load.StartAsync(cluster, SharedClusters.Key("pause-load", 16));
-        await load.MakesProgressAsync(50, ProcessCluster.Patience);
         var (leader, _) = await cluster.LeadersAsync();
+        await load.MakesProgressAsync(50, ProcessCluster.Patience);
         leader.Pause();
         await load.MakesProgressAsync(30, ProcessCluster.Patience);
         leader.Resume();

@@ -24,9 +24,9 @@ public sealed class PlainActorFaultTests(ITestOutputHelper output)
     {
         var seed = Sweep.Setting("TEST_SEED", 1);
         var random = new Random(seed);
-        using var cluster = await ProcessCluster.StartAsync(
-            partitions: 12, more: _ => ["--fleet", "1"], program: typeof(Driver).Assembly.Location);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout }, Soon);
+        using var cluster =
+            await new ProcessClusterBuilder(Partitions: 12, "--fleet", "1") { Program = typeof(Driver).Assembly.Location }.StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var subscriber = client.System.Root.Spawn(Props.FromFunc(context =>
         {
             if (context.Message is Work published) _ofClient.Add(published, " to client");

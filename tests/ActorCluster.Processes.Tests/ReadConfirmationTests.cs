@@ -30,7 +30,7 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     [NetworkFact(isLong: true)]
     public async Task C9_A_replaced_leader_serves_no_stale_read()
     {
-        using var cluster = await ProcessCluster.StartAsync(_network, Hosts, partitions: Hosts, OptionsOf);
+        using var cluster = await ClusterOf(Hosts).StartAsync();
         await ReplaceSleepingLeaderAsync(cluster);
         await RunMixedLoadAsync(cluster);
     }
@@ -47,7 +47,12 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     /// Doubles the first node's election timeout, so that it still considers itself the leader after it was replaced. With equal timeouts it would
     /// step down at about the time of the election, which would hide a missing confirmation.
     /// </summary>
-    static string[] OptionsOf(int host) => ["--leader-balance-after", "100ms", "--election-ticks-min", host == 0 ? "20" : "10"];
+    ProcessClusterBuilder ClusterOf(int hosts) => new(Partitions: hosts, "--leader-balance-after", "100ms", "--replication-factor", $"{hosts}")
+    {
+        Nodes = hosts,
+        Network = _network,
+        OptionsOf = host => ["--election-ticks-min", host == 0 ? "20" : "10"],
+    };
 
     /// <summary>Replaces the first node as the leader of a sleeping group with each fault, writes through its successor, and reads at it.</summary>
     async Task ReplaceSleepingLeaderAsync(ProcessCluster cluster)
@@ -112,8 +117,7 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     /// <summary>Injects each fault at the first node while a client and all nodes have enough reads in flight to confirm them.</summary>
     async Task RunBusyReadersAsync(int hosts)
     {
-        using var cluster = await ProcessCluster.StartAsync(
-            _network, hosts, partitions: hosts, host => [.. OptionsOf(host), "--replication-factor", $"{hosts}"], Programs.Dll("PurseNode"));
+        using var cluster = await (ClusterOf(hosts) with { Program = Programs.Dll("PurseNode") }).StartAsync();
         await using var reader = await ActorClusterClient.ConnectAsync(cluster.Addresses);
 
         // The writer finds the new leader while the old one still believes that it leads.

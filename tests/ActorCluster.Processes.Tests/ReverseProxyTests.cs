@@ -35,7 +35,7 @@ public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<Loca
         foreach (var (scheme, prefix, locations) in Setups)
         {
             var port = Ports.Take();
-            await using var nginx = await StartAsync(node, port, scheme == "https" ? "ssl http2" : "", locations);
+            using var nginx = await StartAsync(node, port, scheme == "https" ? "ssl http2" : "", locations);
             var root = new Uri($"{scheme}://{PublicHost}:{port}{prefix}/");
             await using var window = await browser.OpenAsync(root, new() { IgnoreHTTPSErrors = true });
             var page = window.Page;
@@ -71,14 +71,14 @@ public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<Loca
         var (port, otherPort) = (Ports.Take(), Ports.Take());
         var origin = $"http://{PublicHost}:{port}";
         await using var node = await NodeWithTokens.StartAsync(more: options => (options.Tokens, options.AllowedOrigins) = (false, [origin]));
-        await using var other = await Nginx.StartAsync(otherPort, "", "location / { default_type text/html; return 200 ''; }");
+        using var other = await Nginx.StartAsync(otherPort, "", "location / { default_type text/html; return 200 ''; }");
         await using var foreign = await browser.OpenAsync(new Uri($"http://other.test:{otherPort}/"));
         const string increment = "v1/grains/counter/visits/CounterAdd";
         const string post = """url => fetch(url, { method: 'POST', mode: 'no-cors', body: '{"amount":1}' }).then(response => response.text())""";
         var count = 0;
         foreach (var (_, _, locations) in Setups[..3])
         {
-            await using var nginx = await StartAsync(node, port, "", locations);
+            using var nginx = await StartAsync(node, port, "", locations);
             await foreign.Page.EvaluateAsync(post, $"{origin}/{increment}");
             await foreign.Page.EvaluateAsync(post, node.Dashboard + increment);
 
@@ -94,7 +94,7 @@ public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<Loca
     {
         await using var node = await NodeWithTokens.StartAsync(more: options => options.Tokens = false);
         var port = Ports.Take();
-        await using var nginx = await StartAsync(node, port, "", Documented("location /cluster/"));
+        using var nginx = await StartAsync(node, port, "", Documented("location /cluster/"));
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}/cluster/") };
         const string key = "v1/kv/a//b%2F%3F%25%20c";
 
@@ -114,8 +114,8 @@ public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<Loca
         // Without its fingerprint, a token does not ask for the nodes' TLS, which the proxy lacks.
         await File.WriteAllTextAsync(tokenFile, (await CreateOperatorAsync(node)).Split('.')[0]);
         var (grpcPort, httpPort) = (Ports.Take(), Ports.Take());
-        await using var grpc = await StartAsync(node, grpcPort, "http2", Documented("location / {\n    grpc_pass"));
-        await using var http = await StartAsync(node, httpPort, "", Setups[0].Locations);
+        using var grpc = await StartAsync(node, grpcPort, "http2", Documented("location / {\n    grpc_pass"));
+        using var http = await StartAsync(node, httpPort, "", Setups[0].Locations);
         var via = $"{node.Address}=127.0.0.1:{grpcPort},{node.Dashboard.Authority}=127.0.0.1:{httpPort}";
         (string Command, string Output)[] steps =
         [
@@ -123,9 +123,9 @@ public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<Loca
         ];
         foreach (var (command, expected) in steps)
         {
-            var (code, output, errors) = await ActorCtlProcess.RunAsync(
+            var output = await ActorCtlProcess.SucceedAsync(
                 [.. command.Split(' '), "--seeds", $"127.0.0.1:{grpcPort}", "--via", via, "--token-file", tokenFile, "--timeout", "30"]);
-            Assert.True(code == 0 && output.Contains(expected, StringComparison.Ordinal), $"{command} exited with {code}: {output}{errors}");
+            Assert.Contains(expected, output, StringComparison.Ordinal);
         }
 
         File.Delete(tokenFile);

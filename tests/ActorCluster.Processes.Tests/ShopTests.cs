@@ -1,82 +1,15 @@
-using System.Collections.Concurrent;
 using System.Net;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
-using ActorCluster.Testing.Commands;
 using ActorCluster.Workflows;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Shop;
 
 namespace ActorCluster.Processes.Tests;
 
-/// <summary>Tests the Shop example with a payment service that fails at first.</summary>
+/// <summary>Tests the orders of the Shop example in virtual time.</summary>
 public sealed class ShopTests
 {
-    [Fact]
-    public async Task A_purchase_succeeds_although_the_first_payment_fails()
-    {
-        var charges = new ConcurrentQueue<string>();
-        await using var payments = WebApplication.CreateSlimBuilder().Build();
-        payments.Urls.Add("http://127.0.0.1:0");
-        payments.MapPut("/charges/{id}", (string id) =>
-        {
-            charges.Enqueue(id);
-            return Results.StatusCode(charges.Count == 1 ? 503 : 200);
-        });
-        await payments.StartAsync();
-
-        var (url, node) = ($"http://127.0.0.1:{Ports.Take()}", Ports.TakeAddress());
-        using var shop = Example.Start(
-            "Shop",
-            $"--Urls={url}",
-            $"--Payments={payments.Urls.Single()}/",
-            $"--ActorCluster:Listen={node}",
-            $"--ActorCluster:Seeds={node}",
-            "--ActorCluster:DataDirectory=memory:");
-        try
-        {
-            using var http = new HttpClient { BaseAddress = new Uri(url) };
-            await Eventually.HoldsAsync(
-                SplitCluster.Patience,
-                async () => await StatusAsync("stock/book?count=5&cents=1200") is HttpStatusCode.OK ? null : "the shop does not answer");
-            Assert.Equal(HttpStatusCode.OK, await StatusAsync("carts/alice/book?count=2"));
-            Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("carts/alice/book?count=0"));
-            Assert.Equal(HttpStatusCode.OK, await StatusAsync("carts/alice/order"));
-            Assert.Equal(HttpStatusCode.OK, await StatusAsync("carts/bob/pen"));
-            Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("carts/bob/order"));
-            Assert.Equal(HttpStatusCode.Conflict, await StatusAsync("orders/bob-1/payment?card=1"));
-            Assert.Equal(HttpStatusCode.Accepted, await StatusAsync("orders/alice-1/payment?card=1"));
-
-            const string Paid = "\"id\":\"alice-1\",\"status\":\"Paid\"";
-            using var sales = new StreamReader(await http.GetStreamAsync("sales"));
-            Assert.Contains(Paid, await sales.ReadLineAsync().WaitAsync(ProcessCluster.Patience), StringComparison.Ordinal);
-            Assert.Contains(Paid, await http.GetStringAsync("orders/alice-1"), StringComparison.Ordinal);
-            Assert.Equal(HttpStatusCode.Conflict, await StatusAsync("orders/alice-1/payment?card=1"));
-            Assert.True(charges.Count > 1, "The failed charge was not retried.");
-            Assert.Single(charges.Distinct());
-
-            async Task<HttpStatusCode?> StatusAsync(string path)
-            {
-                try
-                {
-                    using var response = await http.PostAsync(path, null);
-                    return response.StatusCode;
-                }
-                catch (HttpRequestException)
-                {
-                    return null;
-                }
-            }
-        }
-        finally
-        {
-            shop.Kill();
-        }
-    }
-
     [Theory]
     [InlineData(ErrorCode.NoQuorum, ErrorCode.None, 503)]
     [InlineData(ErrorCode.GrainFailed, ErrorCode.NoQuorum, 503)]

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Commands;
@@ -25,14 +24,14 @@ public sealed class SoakTests(ITestOutputHelper output)
     [LongFact(Megabytes)]
     public async Task G9_No_workload_ends_a_node()
     {
-        var grains = (int)(int.Parse(Environment.GetEnvironmentVariable(Megabytes)!, CultureInfo.InvariantCulture) * MiB / GrainBytes);
-        using var cluster = await ProcessCluster.StartAsync(
-            partitions: 16,
-            snapshotEntries: 10_000,
-            more: _ => ["--grains-on", "disk", "--grain-idle", "1m"],
-            heapBytes: 768 * MiB,
-            program: typeof(DossierGrain).Assembly.Location);
-        await using var client = await ConnectAsync(cluster, WaitTimeout);
+        var grains = (int)(Sweep.Setting(Megabytes, 0) * MiB / GrainBytes);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 16, "--grains-on", "disk", "--grain-idle", "1m")
+        {
+            SnapshotEntries = 10_000,
+            HeapBytes = 768 * MiB,
+            Program = typeof(DossierGrain).Assembly.Location,
+        }.StartAsync();
+        await using var client = await cluster.ConnectAsync();
         var baseline = await Heaps.LargestAsync(client);
         using var done = new CancellationTokenSource();
         var visits = VisitAsync(cluster, done.Token);
@@ -66,9 +65,6 @@ public sealed class SoakTests(ITestOutputHelper output)
         Report($"the largest heap is {heap / MiB} MiB, and was {baseline / MiB} MiB");
     }
 
-    static Task<ActorClusterClient> ConnectAsync(ProcessCluster cluster, TimeSpan timeout) =>
-        ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = timeout });
-
     static Task ForEachAsync(IGrainCaller client, int grains, int step, Func<IDossier, Task> call) => Parallel.ForAsync(
         0, grains / step, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (i, _) => await call(client.Dossier($"{i * step}")));
 
@@ -78,7 +74,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         var durations = new List<TimeSpan>();
         while (!done.IsCancellationRequested)
         {
-            await using var visitor = await ConnectAsync(cluster, TimeSpan.FromSeconds(30));
+            await using var visitor = await cluster.ConnectAsync(timeoutSeconds: 30);
             var began = Stopwatch.GetTimestamp();
             await visitor.Dossier("visits").Review();
             durations.Add(Stopwatch.GetElapsedTime(began));

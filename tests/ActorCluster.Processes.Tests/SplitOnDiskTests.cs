@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Admin;
 using Xunit.Abstractions;
@@ -15,16 +14,16 @@ public sealed class SplitOnDiskTests(ITestOutputHelper output)
     [LongFact("KILL_ROUNDS")]
     public async Task Kill_9_during_splits_that_share_files_keeps_a_load_linearizable()
     {
-        using var cluster = await ProcessCluster.StartAsync(
-            partitions: 1, snapshotEntries: 20, more: _ => ["--keys-on", "disk", "--grains-on", "disk"]);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = ProcessCluster.Patience });
+        using var cluster =
+            await new ProcessClusterBuilder(Partitions: 1, "--keys-on", "disk", "--grains-on", "disk") { SnapshotEntries = 20 }.StartAsync();
+        await using var client = await cluster.ConnectAsync();
         for (var n = 0; n < Rows; n++) await client.Kv.PutAsync($"ballast/{n}", ValueOf(n));
         await using var load = await Load.StartAsync(cluster, "split");
 
         for (var split = 0; split < Splits; split++)
         {
             await load.MakesProgressAsync(50, ProcessCluster.Patience);
-            await cluster.EventuallyAsync(() => Task.FromResult(cluster.Nodes.All(HasFiles) ? null : "a node has no rows in files"));
+            await UntilAsync(() => cluster.Nodes.All(HasFiles), cluster.Logs);
             await cluster.EventuallyAsync(async () =>
             {
                 var all = (await client.Admin.PartitionsAsync()).Partitions_;

@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Alarms;
 using ActorCluster.Testing.Commands;
@@ -15,8 +14,8 @@ public sealed class StackOverflowTests(ITestOutputHelper output)
     [LongFact("STACK_OVERFLOW")]
     public async Task A_reminder_that_overflows_the_stack_becomes_a_dead_letter_and_its_neighbors_do_not()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 1, program: typeof(AlarmGrain).Assembly.Location);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = TimeSpan.FromSeconds(30) });
+        using var cluster = await new ProcessClusterBuilder(Partitions: 1) { Program = typeof(AlarmGrain).Assembly.Location }.StartAsync();
+        await using var client = await cluster.ConnectAsync(timeoutSeconds: 30);
         var innocents = Enumerable.Range(0, 8).Select(i => client.Alarm($"innocent {i}")).ToList();
         await Task.WhenAll(innocents.Select(alarm => alarm.Arm(seconds: 3, depth: 1)).Append(client.Alarm("fatal").Arm(3, long.MaxValue)));
 

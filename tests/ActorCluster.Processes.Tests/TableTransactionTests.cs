@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using Xunit.Abstractions;
@@ -23,19 +22,24 @@ public class TableTransactionTests(ITestOutputHelper output)
     [LongFact("TABLES_SECONDS")]
     public async Task Transactions_are_serializable_while_nodes_fail_and_partitions_change()
     {
-        using var network = TestNetwork.WhyNot is null ? new TestNetwork(Nodes) : null;
+        using var network = TestNetwork.TryCreate(Nodes);
         var endpoints = Enumerable.Range(0, Nodes).Select(i => $"{network?.AddressOf(i) ?? "127.0.0.1"}:{Ports.Take()}").ToArray();
-        using var cluster = await StartAsync(network, endpoints);
+        using var cluster = await new ProcessClusterBuilder(Partitions)
+        {
+            Nodes = Nodes,
+            Network = network,
+            OptionsOf = host => ["--dynamodb", endpoints[host]],
+        }.StartAsync();
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses);
         using var load = new TransactionLoad(endpoints);
         await load.OpenAsync();
 
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(Number("TABLES_SECONDS") ?? 0));
-        var changes = new PartitionChanges(client, mostPartitions: 3 * Partitions, Number("TABLES_SEED") ?? 1);
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(Sweep.Setting("TABLES_SECONDS", 0)));
+        var changes = new PartitionChanges(client, mostPartitions: 3 * Partitions, Sweep.Setting("TABLES_SEED", 1));
         var all = Task.WhenAll(
             load.GoOnAsync(stop.Token),
             changes.GoOnAsync(TimeSpan.FromMilliseconds(300), stop.Token),
-            FailAsync(new Faults(cluster.Nodes, network), stop.Token));
+            new Faults(cluster.Nodes, network).GoOnAsync(FaultLasts, output.WriteLine, stop.Token));
         try
         {
             await all;
@@ -50,25 +54,4 @@ public class TableTransactionTests(ITestOutputHelper output)
 
         output.WriteLine($"{string.Join(", ", changes.Decided.Select(d => $"{d.Key}: {d.Value}"))}, refused: {changes.Refused}");
     }
-
-    static Task<ProcessCluster> StartAsync(TestNetwork? network, string[] endpoints)
-    {
-        string[] Options(int host) => ["--dynamodb", endpoints[host]];
-        return network is null
-            ? ProcessCluster.StartAsync(Partitions, nodes: Nodes, more: name => Options(int.Parse(name[1..], CultureInfo.InvariantCulture) - 1))
-            : ProcessCluster.StartAsync(network, Nodes, Partitions, Options);
-    }
-
-    async Task FailAsync(Faults faults, CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested)
-        {
-            await Task.Delay(FaultLasts, CancellationToken.None);
-            output.WriteLine(await faults.HappenAsync(FaultLasts));
-        }
-    }
-
-    static int? Number(string variable) => Environment.GetEnvironmentVariable(variable) is { } text
-        ? int.Parse(text, CultureInfo.InvariantCulture)
-        : null;
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Commands;
 
@@ -22,31 +20,20 @@ public sealed class TestNetworkTests
         // The kernel counts the datagrams that arrive at closed ports.
         Task<string> ReceivedAsync(int host) => RunAsync(host, "awk '/^Udp: [0-9]/ { print $3 }' /proc/net/snmp");
 
-        async Task<string> RunAsync(int host, string script)
-        {
-            string[] command = [.. network.On(host), "bash", "-c", script];
-            using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true })!;
-            var printed = await process.StandardOutput.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            Assert.Equal(0, process.ExitCode);
-            return printed.Trim();
-        }
+        Task<string> RunAsync(int host, string script) => Command.RunAsync(".", "env", [.. network.On(host), "bash", "-c", script]);
     }
 
     /// <summary>A killed test host leaves network namespaces behind, with its nodes still running in them.</summary>
     [NetworkFact]
     public async Task Leftovers_of_a_dead_test_host_are_removed_by_the_next()
     {
-        using var dead = Process.Start("true");
-        await dead.WaitForExitAsync();
-        var name = string.Create(CultureInfo.InvariantCulture, $"ac{dead.Id}-1-0");
-        using (var add = Process.Start("ip", ["netns", "add", name])) await add.WaitForExitAsync();
-        using var left = Process.Start(
-            new ProcessStartInfo("ip", ["netns", "exec", name, "sh", "-c", "echo there; exec sleep 600"]) { RedirectStandardOutput = true })!;
-        await left.StandardOutput.ReadLineAsync();
+        var name = $"ac{await Command.RunAsync(".", "sh", "-c", "echo $$")}-1-0";
+        await Command.RunAsync(".", "ip", "netns", "add", name);
+        using var left = Command.Start(".", "ip", "netns", "exec", name, "sh", "-c", "echo there; exec sleep 600");
+        await left.LineAsync("there");
 
         using var network = new TestNetwork(1);
-        await left.WaitForExitAsync().WaitAsync(ProcessCluster.Patience);
+        await left.EndAsync(WaitTimeout);
         Assert.False(File.Exists($"/run/netns/{name}"));
     }
 }

@@ -8,12 +8,12 @@ public sealed class TimeZoneTests
     [Fact]
     public async Task A_node_without_time_zones_warns_at_startup_and_serves()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 1, nodes: 1, start: nodes =>
+        using var cluster = await new ProcessClusterBuilder(Partitions: 1)
         {
-            nodes[0].Move(nodes[0].Settings with { Within = ["env", $"TZDIR={nodes[0].Settings.DataDirectory}"] });
-            return Task.CompletedTask;
-        });
+            Nodes = 1,
+            Configure = settings => settings with { Within = ["env", $"TZDIR={settings.DataDirectory}"] },
+        }.StartAsync();
 
-        await UntilAsync(() => cluster.Logs().Contains("n1 has no IANA time zones", StringComparison.Ordinal), cluster.Logs);
+        await cluster.Nodes[0].LineAsync("n1 has no IANA time zones");
     }
 }

@@ -20,7 +20,10 @@ public sealed class TlsTests : IDisposable
     public async Task Three_nodes_require_client_certificates_and_accept_renewed_ones()
     {
         var clients = Files(_authority, "operator", _authority.SignForClientsOnly("operator"));
-        using var cluster = await ProcessCluster.StartAsync(partitions: 2, more: name => Options(Files(_authority, name, _authority.Sign(name))));
+        using var cluster = await new ProcessClusterBuilder(Partitions: 2)
+        {
+            Configure = node => node with { More = Options(Files(_authority, node.Name, _authority.Sign(node.Name))) },
+        }.StartAsync();
 
         // Clients.
         await using (var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { Tls = clients }, Soon))
@@ -30,9 +33,8 @@ public sealed class TlsTests : IDisposable
         }
 
         var seeds = new[] { "--seeds", string.Join(',', cluster.Addresses) };
-        var members = await ActorCtlProcess.RunAsync(["members", .. seeds, .. Options(clients)]);
-        Assert.True(members.Code == 0, members.Errors);
-        Assert.All(cluster.Nodes, node => Assert.Contains(node.Name, members.Output, StringComparison.Ordinal));
+        var members = await ActorCtlProcess.SucceedAsync(["members", .. seeds, .. Options(clients)]);
+        Assert.All(cluster.Nodes, node => Assert.Contains(node.Name, members, StringComparison.Ordinal));
 
         // Untrusted clients: one without TLS, and one with a certificate from another authority.
         await RepeatUntilLoggedAsync(cluster, "it does not use TLS", async () =>
@@ -52,17 +54,8 @@ public sealed class TlsTests : IDisposable
         });
 
         // A node without certificates reaches no peers and logs the reason.
-        var joins = cluster.Nodes[0].Settings;
-        using var bare = new NodeProcess(joins with
-        {
-            Name = "bare",
-            Port = Ports.Take(),
-            HttpPort = Ports.Take(),
-            DataDirectory = Path.Combine(_directory.FullName, "bare"),
-            More = [],
-        });
-        bare.Start();
-        await SaysAsync(cluster, bare.Log, "it may expect TLS");
+        var bare = cluster.StartOther(cluster.Nodes[0].Settings.Sibling("bare"));
+        await bare.LineAsync("it may expect TLS");
         Assert.NotEqual(200, (int?)(await bare.Http.HealthAsync()).Status);
         bare.Kill();
 
@@ -89,9 +82,6 @@ public sealed class TlsTests : IDisposable
         await connect();
         return cluster.Logs().Contains(text, StringComparison.Ordinal) ? null : $"no log says '{text}'";
     });
-
-    static Task SaysAsync(ProcessCluster cluster, Func<string> log, string text) =>
-        cluster.EventuallyAsync(() => Task.FromResult(log().Contains(text, StringComparison.Ordinal) ? null : $"no log says '{text}': {log()}"));
 
     TlsFiles Files(TestAuthority authority, string name, X509Certificate2 certificate) =>
         authority.Write(Path.Combine(_directory.FullName, name), certificate);

@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Invoices;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Xunit.Abstractions;
 
@@ -17,17 +15,16 @@ public sealed class WaitingHandlersTests(ITestOutputHelper output)
     [LongFact("ROLLING_RESTARTS")]
     public async Task G7_Restarting_all_nodes_one_after_the_other_fails_no_call_whose_handler_waits()
     {
-        await using var payments = WebApplication.CreateSlimBuilder().Build();
-        payments.Urls.Add("http://127.0.0.1:0");
-        payments.MapPut("/charges/{id}", async (string id) =>
+        await using var payments = await PaymentService.StartAsync(charge: async (string id) =>
         {
             await Task.Delay(200);
             return Results.Ok();
         });
-        await payments.StartAsync();
 
-        using var cluster = await ProcessCluster.StartAsync(partitions: 16, snapshotEntries: 10_000, program: typeof(InvoiceGrain).Assembly.Location);
-        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
+        using var cluster =
+            await new ProcessClusterBuilder(Partitions: 16) { SnapshotEntries = 10_000, Program = typeof(InvoiceGrain).Assembly.Location }
+            .StartAsync();
+        await using var client = await cluster.ConnectAsync(timeoutSeconds: 60);
         var (paid, failures) = (0, new ConcurrentQueue<Exception>());
         using var stop = new CancellationTokenSource();
         var load = Task.WhenAll(Enumerable.Range(0, Callers).Select(PayAsync));
@@ -55,7 +52,7 @@ public sealed class WaitingHandlersTests(ITestOutputHelper output)
                 {
                     var invoice = client.Invoice($"{caller}-{i}");
                     await invoice.Issue();
-                    Assert.True(await invoice.Pay(payments.Urls.Single()));
+                    Assert.True(await invoice.Pay(payments.Url.TrimEnd('/')));
                     Interlocked.Increment(ref paid);
                 }
                 catch (Exception e)

@@ -8,7 +8,8 @@ public sealed class WipedDiskTests
     [Fact]
     public async Task A_wiped_node_loses_no_acknowledged_write_and_casts_no_vote_in_an_old_group()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 4, placementInterval: "24h"); // the node gets no new replicas
+        // The node gets no new replicas.
+        using var cluster = await new ProcessClusterBuilder(Partitions: 4, "--placement-interval", "24h").StartAsync();
         var (leader, wiped, oldUid, keys) = await WriteAndWipeAsync(cluster);
         // The node rejoins with a new UID.
         await cluster.EventuallyAsync(async () =>
@@ -38,22 +39,14 @@ public sealed class WipedDiskTests
 
         Assert.DoesNotContain((await last.Http.GroupsAsync())!, g => g.IsPartition && g.Leads); // in the coordinator group the new node may vote
         cluster.Start(leader);
-        foreach (var key in keys)
-        {
-            await cluster.EventuallyAsync(async () =>
-            {
-                var response = await last.Http.GetAsync(key);
-                if (response.IsNotFound) Assert.Fail($"{key} is lost");
-                return response.Value == key ? null : $"{key}: {response}";
-            });
-        }
+        foreach (var key in keys) await IsKeptAsync(cluster, last, key);
     }
 
     /// <summary>As a new member, the node gets the replicas of the member it replaces, with all their data, and then its votes count.</summary>
     [LongFact("ALL_FORMS")]
     public async Task A_wiped_node_is_given_replicas_again_and_the_cluster_survives_the_next_loss()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 4, placementInterval: "100ms");
+        using var cluster = await new ProcessClusterBuilder(Partitions: 4, "--placement-interval", "100ms").StartAsync();
         var (leader, wiped, oldUid, keys) = await WriteAndWipeAsync(cluster);
 
         await cluster.EventuallyAsync(async () =>
@@ -66,21 +59,13 @@ public sealed class WipedDiskTests
         await cluster.ServesAsync();
 
         cluster.Kill(leader);
-        foreach (var key in keys)
-        {
-            await cluster.EventuallyAsync(async () =>
-            {
-                var response = await wiped.Http.GetAsync(key);
-                if (response.IsNotFound) Assert.Fail($"{key} is lost");
-                return response.Value == key ? null : $"{key}: {response}";
-            });
-        }
+        foreach (var key in keys) await IsKeptAsync(cluster, wiped, key);
     }
 
     [Fact]
     public async Task Two_wiped_nodes_of_three_never_form_a_second_cluster()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 1);
+        using var cluster = await new ProcessClusterBuilder(Partitions: 1).StartAsync();
         await cluster.WriteAsync(cluster.Nodes[0], "kept", "1");
         var clusterId = (await cluster.Nodes[2].Http.MembersAsync())!.ClusterId;
         Assert.NotEqual("", clusterId);
@@ -113,6 +98,13 @@ public sealed class WipedDiskTests
             Assert.NotEqual(Answer.Hung, write.Code);
         }
     }
+
+    static Task IsKeptAsync(ProcessCluster cluster, NodeProcess node, string key) => cluster.EventuallyAsync(async () =>
+    {
+        var response = await node.Http.GetAsync(key);
+        if (response.IsNotFound) Assert.Fail($"{key} is lost");
+        return response.Value == key ? null : $"{key}: {response}";
+    });
 
     /// <summary>Writes keys through the node that leads most, then kills and wipes another node and starts it again.</summary>
     static async Task<(NodeProcess Leader, NodeProcess Wiped, string OldUid, IReadOnlyList<string> Keys)> WriteAndWipeAsync(ProcessCluster cluster)

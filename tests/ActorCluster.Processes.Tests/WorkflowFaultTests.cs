@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Processes.Tests.Fixture;
@@ -12,14 +11,11 @@ namespace ActorCluster.Processes.Tests;
 public sealed class WorkflowFaultTests : IDisposable
 {
     const string Variable = "WORKFLOWS";
-    const int SnapshotEntries = 10_000;
 
-    static readonly string Host = typeof(Claim).Assembly.Location;
-    static readonly ActorClusterClientOptions Patient = new() { RequestTimeout = WaitTimeout };
     static readonly ParallelOptions Callers = new() { MaxDegreeOfParallelism = 16 };
 
     readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-claims-").FullName;
-    readonly int _perPhase = int.Parse(Environment.GetEnvironmentVariable(Variable) ?? "0", CultureInfo.InvariantCulture) / 5;
+    readonly int _perPhase = Sweep.Setting(Variable, 0) / 5;
     int _started;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -28,9 +24,9 @@ public sealed class WorkflowFaultTests : IDisposable
     public async Task Workflows_finish_through_kills_splits_a_deployment_and_a_rollback_and_in_a_restored_backup()
     {
         var backup = new BackupFolder(Path.Combine(_folder, "backup"));
-        using (var cluster = await ProcessCluster.StartAsync(3, SnapshotEntries, more: _ => ArgumentsOf(version: 1), program: Host))
+        using (var cluster = await ClusterOf(partitions: 3, version: 1).StartAsync())
         {
-            await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, Patient);
+            await using var client = await cluster.ConnectAsync();
             await RunPhaseAsync<Claim>(client, node => KillAsync(cluster, cluster.Nodes[node]));
             await RunPhaseAsync<Claim>(client, partition => SplitAsync(client, partition));
             await RunPhaseAsync<Claim>(client, node => DeployAsync(cluster, cluster.Nodes[node], version: 2));
@@ -43,11 +39,14 @@ public sealed class WorkflowFaultTests : IDisposable
             await FinishAsync(client);
         }
 
-        using var target = await ProcessCluster.StartAsync(2, SnapshotEntries, nodes: 1, more: _ => ArgumentsOf(version: 2), program: Host);
-        await using var restored = await ActorClusterClient.ConnectAsync(target.Addresses, Patient);
+        using var target = await (ClusterOf(partitions: 2, version: 2) with { Nodes = 1 }).StartAsync();
+        await using var restored = await target.ConnectAsync();
         await restored.Backups.RestoreAsync(backup);
         await FinishAsync(restored);
     }
+
+    static ProcessClusterBuilder ClusterOf(int partitions, int version) =>
+        new(partitions, ArgumentsOf(version)) { SnapshotEntries = 10_000, Program = typeof(Claim).Assembly.Location };
 
     static string[] ArgumentsOf(int version) => ["--claims", $"{version}", "--application-version", $"{version}.0"];
 
@@ -61,12 +60,8 @@ public sealed class WorkflowFaultTests : IDisposable
         return cluster.RestartAsync(node);
     }
 
-    static async Task DeployAsync(ProcessCluster cluster, NodeProcess node, int version)
-    {
-        Assert.Equal(0, await cluster.StopAsync(node));
-        node.Move(node.Settings with { More = ArgumentsOf(version) });
-        await cluster.RestartAsync(node);
-    }
+    static Task DeployAsync(ProcessCluster cluster, NodeProcess node, int version) =>
+        cluster.DeployAsync(node, node.Settings with { More = ArgumentsOf(version) });
 
     static async Task SplitAsync(ActorClusterClient client, int partition)
     {

@@ -12,6 +12,14 @@ static class ActorCtlProcess
         return (code, Encoding.UTF8.GetString(output), errors);
     }
 
+    /// <summary>Runs a command that must succeed, and returns its output.</summary>
+    public static async Task<string> SucceedAsync(params string[] arguments)
+    {
+        var (code, output, errors) = await RunAsync(arguments);
+        Assert.True(code == 0, $"actorctl {string.Join(' ', arguments)} exited with {code}: {output}{errors}");
+        return output;
+    }
+
     /// <summary>Runs actorctl as in a shell pipeline, with binary input and output.</summary>
     public static async Task<(int Code, byte[] Output, string Errors)> PipeAsync(byte[] input, params string[] arguments)
     {

@@ -70,7 +70,7 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
     static bool MayFailInFault(CheckoutResult result) =>
         !result.Basket.IsStable || result is { Basket.IsOffer: true, IsSent: false, Error.Cause: ErrorCode.Overloaded };
 
-    Task KillPhaseAsync() => PhaseAsync("kills", () => HitEachRoleAsync(KillAsync), MayFailInFault);
+    Task KillPhaseAsync() => HitEachRoleAsync("kill", KillAndStart);
 
     /// <summary>Kills a node of each role while handlers throw, compensate and are retried.</summary>
     async Task RetryPhaseAsync()
@@ -80,7 +80,8 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         {
             foreach (var role in Roles)
             {
-                await KillAsync(await BusiestAsync(role, MailedOrderGrain.KindName));
+                await KillAndStart(await BusiestAsync(role, MailedOrderGrain.KindName));
+                await _retried.ThrottleUntil(ReadyAsync());
                 await _retried.ProgressAsync();
             }
         });
@@ -93,7 +94,7 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         await PlannedPhaseAsync("restarts, splits and merges", () => WithChangesAsync(RestartAsync), isStableOnly: true);
         await PhaseAsync("mixed faults", () => WithChangesAsync(MixFaultsAsync), MayFailInFault);
         await KillPhaseAsync();
-        if (network is not null) await PhaseAsync("cut links", () => HitEachRoleAsync(IsolateAsync), MayFailInFault);
+        if (network is not null) await HitEachRoleAsync("cut links", IsolateAsync);
 
         // The calls of a message wait for the queue, so not even an unstable one becomes a dead letter.
         await PhaseAsync("full queues", FillQueueAsync, result => !result.IsSent && MayFailInFault(result));
@@ -106,14 +107,17 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         if (nodes.Sum(node => node.LoggedErrors) > errors) _unexpected.Add($"{name}: a node has logged an error");
     }
 
-    async Task PhaseAsync(string name, Func<Task> faults, Func<CheckoutResult, bool> mayFail, bool isStableOnly = false)
+    /// <summary>Runs the load through some faults, waits until all nodes are ready, and returns the number of replayed calls.</summary>
+    async Task<double> PhaseAsync(string name, Func<Task> faults, Func<CheckoutResult, bool> mayFail, bool isStableOnly = false)
     {
         var (before, watch) = (await NodeMetrics.ReadAsync(nodes), Stopwatch.StartNew());
         var results = await _load.RunAsync(faults, isStableOnly);
+        await ReadyAsync();
         var replays = (await NodeMetrics.ReadAsync(nodes)).Since(before, Replayed);
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture, $"{name}: {watch.Elapsed.TotalSeconds:F1} s, {replays} replays; {CheckoutLoad.Summarize(results)}"));
         _unexpected.AddRange(results.Where(result => result.Failure is not null && !mayFail(result)).Select(result => $"{name}: {result}"));
+        return replays;
     }
 
     /// <summary>Restarts the busiest node of each role gracefully, and then the others.</summary>
@@ -133,16 +137,26 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         }
     }
 
-    async Task HitEachRoleAsync(Func<NodeProcess, Task> fault)
+    /// <summary>Causes a fault again until it has made handlers of both variants run again: one has got a first reply, and one was rejected.</summary>
+    async Task HitEachRoleAsync(string name, Func<NodeProcess, Task> fault)
     {
-        foreach (var role in Roles) await UntilRerunAsync(async () => await fault(await BusiestAsync(role)));
+        foreach (var role in Roles)
+        {
+            var (first, replays, rejections) = (_load.Results.Count, 0.0, 0);
+            for (var attempt = 0; replays == 0 || rejections == 0; attempt++)
+            {
+                Assert.True(attempt < MostAttempts, $"{attempt} faults have caused {replays} replays and {rejections} rejections; expected both.");
+                replays += await PhaseAsync(name, async () => await fault(await BusiestAsync(role)), MayFailInFault);
+                rejections = _load.Results.Skip(first).Count(result => result.IsRejectedRepeat);
+            }
+        }
     }
 
-    async Task KillAsync(NodeProcess node)
+    static Task KillAndStart(NodeProcess node)
     {
         node.Kill();
         node.Start();
-        await ReadyAsync();
+        return Task.CompletedTask;
     }
 
     /// <summary>Cuts a node off until the others have taken over, and then lets it return with its outdated activations.</summary>
@@ -173,21 +187,6 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         await burst;
     }
 
-    /// <summary>Repeats a fault until it has made handlers of both variants run again: one has got a first reply, and one was rejected.</summary>
-    async Task UntilRerunAsync(Func<Task> fault)
-    {
-        var (first, replays, rejections) = (_load.Results.Count, 0.0, 0);
-        for (var attempt = 0; replays == 0 || rejections == 0; attempt++)
-        {
-            Assert.True(attempt < MostAttempts, $"{attempt} faults have caused {replays} replays and {rejections} rejections; expected both.");
-            var before = await NodeMetrics.ReadAsync(nodes);
-            await fault();
-            await _load.ProgressAsync();
-            replays += (await NodeMetrics.ReadAsync(nodes)).Since(before, Replayed);
-            rejections = _load.Results.Skip(first).Count(result => result.IsRejectedRepeat);
-        }
-    }
-
     async Task WithChangesAsync(Func<Task> faults)
     {
         using var stop = new CancellationTokenSource();
@@ -210,6 +209,8 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         var (busiest, metrics) = (role[0], await NodeMetrics.ReadAsync(role));
         await UntilAsync(async () =>
         {
+            // A scrape is expensive, and a short interval rarely shows an order.
+            await Task.Delay(100);
             var earlier = metrics;
             metrics = await NodeMetrics.ReadAsync(role);
             busiest = role.MaxBy(OrdersAt)!;
@@ -232,5 +233,5 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         }
 
         return await ClusterHealth.FindProblemAsync(nodes);
-    });
+    }, backsOff: true);
 }

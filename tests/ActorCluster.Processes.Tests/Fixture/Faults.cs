@@ -7,6 +7,16 @@ sealed class Faults(IReadOnlyList<NodeProcess> nodes, TestNetwork? network)
 {
     int _count;
 
+    /// <summary>Alternates between a calm and a fault of the same length until it is stopped.</summary>
+    public async Task GoOnAsync(TimeSpan lasts, Action<string> report, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await Task.Delay(lasts, CancellationToken.None);
+            report(await HappenAsync(lasts));
+        }
+    }
+
     /// <summary>Injects the next fault and ends it after the given time.</summary>
     /// <returns>A description of the fault.</returns>
     public async Task<string> HappenAsync(TimeSpan lasts)

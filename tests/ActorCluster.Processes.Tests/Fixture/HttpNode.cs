@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
@@ -7,7 +6,7 @@ using ActorCluster.Simulation.Histories;
 namespace ActorCluster.Processes.Tests.Fixture;
 
 /// <summary>One node's HTTP API, as a client sees it.</summary>
-sealed class HttpNode : IDisposable
+sealed class HttpNode(NodeSettings node) : IDisposable
 {
     public const int DefaultDeadlineMs = 5000;
 
@@ -17,16 +16,12 @@ sealed class HttpNode : IDisposable
     /// <summary>The margin beyond a request's deadline for a slow machine. A node that takes longer is considered hung, which is a failure.</summary>
     static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
-    readonly HttpClient _http;
+    static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { RespectRequiredConstructorParameters = true };
 
-    public HttpNode(string host, int port, string? token = null) => _http = new HttpClient(new SocketsHttpHandler
+    readonly HttpClient _http = new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), UseProxy = false })
     {
-        ConnectTimeout = TimeSpan.FromSeconds(5),
-        UseProxy = false,
-    })
-    {
-        BaseAddress = new Uri($"http://{host}:{port}"),
-        DefaultRequestHeaders = { Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token) },
+        BaseAddress = new Uri($"http://{node.Host}:{node.HttpPort}"),
+        DefaultRequestHeaders = { Authorization = node.Token is null ? null : new AuthenticationHeaderValue("Bearer", node.Token) },
         Timeout = Timeout.InfiniteTimeSpan,
     };
 
@@ -63,14 +58,11 @@ sealed class HttpNode : IDisposable
 
     public Task<string> MetricsAsync() => _http.GetStringAsync("/metrics", Soon);
 
-    public async Task<MembersView?> MembersAsync() => MembersView.From(await SendAsync(HttpMethod.Get, "/v1/members", null, DefaultDeadlineMs));
+    public Task<MembersView?> MembersAsync() => ReadAsync<MembersView>("/v1/members");
 
-    /// <summary>Returns the groups as this node sees them, or null if it does not respond.</summary>
-    public async Task<IReadOnlyList<PartitionReplicas>?> PartitionsAsync() =>
-        PartitionReplicas.From(await SendAsync(HttpMethod.Get, "/v1/partitions", null, DefaultDeadlineMs));
+    public async Task<IReadOnlyList<PartitionReplicas>?> PartitionsAsync() => (await ReadAsync<PartitionList>("/v1/partitions"))?.Partitions;
 
-    public async Task<IReadOnlyList<GroupView>?> GroupsAsync() =>
-        GroupView.From(await SendAsync(HttpMethod.Get, "/v1/groups", null, DefaultDeadlineMs));
+    public async Task<IReadOnlyList<GroupView>?> GroupsAsync() => (await ReadAsync<GroupList>("/v1/groups"))?.Groups;
 
     public async Task<Answer> SendAsync(HttpMethod method, string path, HttpContent? content, int deadlineMs, string? deadlineHeader = null)
     {
@@ -102,46 +94,12 @@ sealed class HttpNode : IDisposable
     public void Dispose() => _http.Dispose();
 
     static string KeyPath(string key) => "/v1/kv/" + Uri.EscapeDataString(key);
-}
 
-/// <summary>A response, or the failure that occurred instead.</summary>
-/// <param name="Status">The HTTP status, or null if there was no response.</param>
-/// <param name="Body">The body as text.</param>
-/// <param name="Code">The error code, or "" if there is none.</param>
-/// <param name="Outcome">What is known about the request's effect.</param>
-/// <param name="Message">The error message.</param>
-sealed record Answer(HttpStatusCode? Status, string Body, string Code, OperationOutcome Outcome, string Message)
-{
-    /// <summary>The error code for a response that never arrived.</summary>
-    public const string Hung = "Hung";
+    /// <summary>Returns a view of the cluster as this node has it, or null if the node does not respond.</summary>
+    async Task<T?> ReadAsync<T>(string path) where T : class =>
+        await SendAsync(HttpMethod.Get, path, null, DefaultDeadlineMs) is { IsOk: true } ok ? JsonSerializer.Deserialize<T>(ok.Body, Json) : null;
 
-    public bool IsOk => Status == HttpStatusCode.OK;
+    sealed record PartitionList(IReadOnlyList<PartitionReplicas> Partitions);
 
-    public bool IsNotFound => Status == HttpStatusCode.NotFound && Code == "NotFound";
-
-    /// <summary>The value of a GET, or null if the key does not exist.</summary>
-    public string? Value => IsOk ? Body : null;
-
-    public static Answer From(HttpMethod method, HttpStatusCode status, string body, MediaTypeHeaderValue? type)
-    {
-        if (status == HttpStatusCode.OK) return new Answer(status, body, "", OperationOutcome.Ok, "");
-        Assert.True(type?.MediaType is "application/json" or "application/problem+json", $"{method} answered {(int)status} without JSON: {body}");
-        using var json = JsonDocument.Parse(body);
-        var root = json.RootElement;
-        // /health reports failures in its own format.
-        if (!root.TryGetProperty("code", out var code)) return new Answer(status, body, "", OperationOutcome.NotExecuted, body);
-        var outcome = root.GetProperty("outcome").GetString() switch
-        {
-            "Result" => OperationOutcome.Ok,
-            "NotExecuted" => OperationOutcome.NotExecuted,
-            "Unknown" => OperationOutcome.Unknown,
-            var other => throw new InvalidDataException($"outcome {other}"),
-        };
-        Assert.True(
-            root.GetProperty("retrySafe").GetBoolean() == (outcome == OperationOutcome.NotExecuted && (int)status >= 500),
-            $"retrySafe contradicts outcome: {body}");
-        return new Answer(status, body, code.GetString()!, outcome, root.GetProperty("message").GetString()!);
-    }
-
-    public override string ToString() => $"{(int?)Status} {Code} {Outcome} {Message} {(Body.Length > 200 ? Body[..200] : Body)}";
+    sealed record GroupList(IReadOnlyList<GroupView> Groups);
 }

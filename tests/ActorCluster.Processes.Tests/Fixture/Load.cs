@@ -12,57 +12,41 @@ namespace ActorCluster.Processes.Tests.Fixture;
 /// A concurrent workload for fault tests: HTTP clients write and read a few keys through all nodes, and client sessions increment counters. Every
 /// operation is recorded, and the history is checked afterward.
 /// </summary>
-sealed class Load : IAsyncDisposable
+sealed class Load(ProcessCluster cluster, string prefix, ActorClusterClient client) : IAsyncDisposable
 {
     const int HttpWorkers = 6;
     const int CountingWorkers = 2;
     const int Keys = 24;
     const int Counters = 3;
 
-    readonly ProcessCluster _cluster;
-    readonly string _prefix;
+    /// <summary>The load keeps its full rate for this long after a wait for its progress, so that the fault that follows meets it.</summary>
+    const int BusyMs = 500;
+
     readonly CancellationTokenSource _stop = new();
     readonly List<Task> _workers = [];
 
     /// <summary>The node and response of each operation, for failure messages.</summary>
     readonly ConcurrentDictionary<long, string> _answers = [];
-    readonly ActorClusterClient _client;
     int _acknowledged;
+    long _busyUntil;
+    volatile Task _fault = Task.CompletedTask;
     volatile NodeProcess? _spared;
     readonly ConcurrentDictionary<long, bool> _neverLeft = [];
-
-    Load(ProcessCluster cluster, string prefix, ActorClusterClient client)
-    {
-        _cluster = cluster;
-        _prefix = prefix;
-        _client = client;
-    }
 
     public HistoryRecorder History { get; } = new();
 
     /// <summary>Writes acknowledged so far.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
+    bool IsBusy => !_fault.IsCompleted || Environment.TickCount64 < Volatile.Read(ref _busyUntil);
+
     /// <summary>Starts the workload. A test that calls <see cref="NothingFailed"/> needs a deadline that a busy machine meets too.</summary>
     public static async Task<Load> StartAsync(
         ProcessCluster cluster, string prefix, int deadlineMs = HttpNode.DefaultDeadlineMs, bool readsCounters = false)
     {
-        var client = await ActorClusterClient.ConnectAsync(
-            cluster.Addresses,
-            new ActorClusterClientOptions { RequestTimeout = TimeSpan.FromSeconds(30) });
-        var load = new Load(cluster, prefix, client);
-        for (var i = 0; i < HttpWorkers; i++)
-        {
-            var worker = i;
-            load._workers.Add(Task.Run(() => load.WorkAsync(worker, deadlineMs)));
-        }
-
-        for (var i = 0; i < CountingWorkers; i++)
-        {
-            var worker = HttpWorkers + i;
-            load._workers.Add(Task.Run(() => load.CountAsync(worker)));
-        }
-
+        var load = new Load(cluster, prefix, await cluster.ConnectAsync(timeoutSeconds: 30));
+        load._workers.AddRange(Enumerable.Range(0, HttpWorkers).Select(worker => Task.Run(() => load.WorkAsync(worker, deadlineMs))));
+        load._workers.AddRange(Enumerable.Range(HttpWorkers, CountingWorkers).Select(worker => Task.Run(() => load.CountAsync(worker))));
         if (readsCounters)
             load._workers.AddRange(cluster.Nodes.Select((_, host) => Task.Run(() => load.ReadCountersAsync(host, deadlineMs))));
 
@@ -82,7 +66,7 @@ sealed class Load : IAsyncDisposable
             .Select(o => $"{o} {_answers.GetValueOrDefault(o.Invoked)}").ToList();
         Assert.True(
             failed.Count == 0,
-            $"{failed.Count} of {History.Operations.Count} requests failed:\n{string.Join('\n', failed.Take(10))}\n{_cluster.Logs()}");
+            $"{failed.Count} of {History.Operations.Count} requests failed:\n{string.Join('\n', failed.Take(10))}\n{cluster.Logs()}");
     }
 
     /// <summary>Waits until the given number of further writes are acknowledged, which shows that the service is available.</summary>
@@ -93,11 +77,19 @@ sealed class Load : IAsyncDisposable
             within,
             () =>
             {
+                Volatile.Write(ref _busyUntil, Environment.TickCount64 + BusyMs);
                 foreach (var worker in _workers.Where(w => w.IsFaulted)) worker.GetAwaiter().GetResult();
                 return Task.FromResult(
                     Acknowledged - from >= writes ? null : $"{Acknowledged - from} writes were acknowledged of {writes} hoped for");
             },
-            _cluster.Logs);
+            cluster.Logs);
+    }
+
+    /// <summary>Keeps the load at its full rate through a fault that takes time, such as a graceful stop.</summary>
+    public Task<T> Through<T>(Task<T> fault)
+    {
+        _fault = fault;
+        return fault;
     }
 
     /// <summary>Stops the workload, reads every key through every node, and checks the history. Returns a human-readable summary.</summary>
@@ -106,7 +98,7 @@ sealed class Load : IAsyncDisposable
         await _stop.CancelAsync();
         await Task.WhenAll(_workers);
         for (var key = 0; key < Keys; key++)
-            foreach (var node in _cluster.Running) await ScanAsync(KeyName(key), node);
+            foreach (var node in cluster.Running) await ScanAsync(KeyName(key), node);
         for (var counter = 0; counter < Counters; counter++) await AddAsync(HttpWorkers + CountingWorkers, CounterName(counter), 0);
 
         var operations = History.Operations;
@@ -115,7 +107,7 @@ sealed class Load : IAsyncDisposable
             result.Ok,
             $"{result.Key} is {result.Verdict} in a history of {operations.Count} operations: {result.Explanation}\nAll of the key:\n"
             + string.Join('\n', operations.Where(o => o.Key == result.Key).Select(o => $"{o} {_answers.GetValueOrDefault(o.Invoked)}"))
-            + $"\n{_cluster.Logs()}");
+            + $"\n{cluster.Logs()}");
         // A history without acknowledgments is trivially linearizable. The count depends on the machine, so callers wait for the progress they need.
         Assert.True(Acknowledged > 0, "nothing was acknowledged");
         JudgeCounters(operations);
@@ -128,7 +120,7 @@ sealed class Load : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await Task.WhenAll(_workers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _client.DisposeAsync();
+        await client.DisposeAsync();
         _stop.Dispose();
     }
 
@@ -151,10 +143,10 @@ sealed class Load : IAsyncDisposable
         var random = new Xoshiro256((ulong)worker + 1);
         for (var i = 0; !_stop.IsCancellationRequested; i++)
         {
-            var node = _cluster.Nodes[random.Next(_cluster.Nodes.Count)];
+            var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
             // Use a stopped or paused node only occasionally; using it every time would only show that it is unavailable.
-            if ((!node.IsRunning || node.IsPaused) && !random.Chance(0.02)) node = _cluster.Running.FirstOrDefault() ?? node;
-            if (node == _spared) node = _cluster.Running.First(n => n != _spared);
+            if ((!node.IsRunning || node.IsPaused) && !random.Chance(0.02)) node = cluster.Running.FirstOrDefault() ?? node;
+            if (node == _spared) node = cluster.Running.First(n => n != _spared);
             var key = KeyName(random.Next(Keys));
             var kind = random.Next(10) switch { < 5 => OperationKind.Put, 5 => OperationKind.Delete, _ => OperationKind.Get };
             var value = kind == OperationKind.Put ? string.Create(CultureInfo.InvariantCulture, $"{worker}.{i}") : null;
@@ -174,26 +166,19 @@ sealed class Load : IAsyncDisposable
         }
     }
 
-    /// <summary>Slows the workload so that the checker and a busy machine can keep up.</summary>
-    static Task PaceAsync(OperationOutcome outcome) => Task.Delay(outcome == OperationOutcome.Ok ? 20 : 50);
+    /// <summary>Slows the workload so that the checker and a busy machine can keep up, and further while the test waits for something else.</summary>
+    async Task PaceAsync(OperationOutcome outcome)
+    {
+        await Task.Delay(outcome == OperationOutcome.Ok ? 20 : 50);
+        for (var pauses = 0; pauses < 10 && !IsBusy; pauses++) await Task.Delay(50);
+    }
 
     static void Record(PendingOperation pending, OperationKind kind, Answer answer)
     {
-        switch (answer.Outcome)
-        {
-            case OperationOutcome.Ok when kind == OperationKind.Get:
-                pending.Ok(answer.Value);
-                break;
-            case OperationOutcome.Ok:
-                pending.Ok();
-                break;
-            case OperationOutcome.NotExecuted:
-                pending.NotExecuted();
-                break;
-            default:
-                pending.Unknown();
-                break;
-        }
+        if (answer.Outcome == OperationOutcome.NotExecuted) pending.NotExecuted();
+        else if (answer.Outcome != OperationOutcome.Ok) pending.Unknown();
+        else if (kind == OperationKind.Get) pending.Ok(answer.Value);
+        else pending.Ok();
     }
 
     async Task CountAsync(int worker)
@@ -210,7 +195,7 @@ sealed class Load : IAsyncDisposable
         {
             var counter = new HttpCounter(CounterName(i % Counters), IsGrain: true);
             var pending = History.Invoke(HttpWorkers + CountingWorkers + 1 + host, counter.Name, OperationKind.Add, "0");
-            var value = await counter.ReadAsync(_cluster.Nodes[host], deadlineMs);
+            var value = await counter.ReadAsync(cluster.Nodes[host], deadlineMs);
             if (value is null) pending.NotExecuted();
             else pending.Ok(value.Value.ToString(CultureInfo.InvariantCulture));
             await PaceAsync(value is null ? OperationOutcome.NotExecuted : OperationOutcome.Ok);
@@ -222,7 +207,7 @@ sealed class Load : IAsyncDisposable
         var pending = History.Invoke(worker, counter, OperationKind.Add, amount.ToString(CultureInfo.InvariantCulture));
         try
         {
-            var reply = await _client.Grains.CallAsync<CounterValue>("counter", counter, new CounterAdd { Amount = amount });
+            var reply = await client.Grains.CallAsync<CounterValue>("counter", counter, new CounterAdd { Amount = amount });
             pending.Ok(reply.Value.ToString(CultureInfo.InvariantCulture));
             Interlocked.Increment(ref _acknowledged);
             return OperationOutcome.Ok;
@@ -239,18 +224,15 @@ sealed class Load : IAsyncDisposable
         }
     }
 
-    async Task ScanAsync(string key, NodeProcess node)
+    Task ScanAsync(string key, NodeProcess node) => cluster.EventuallyAsync(async () =>
     {
-        await _cluster.EventuallyAsync(async () =>
-        {
-            var pending = History.Invoke(HttpWorkers + CountingWorkers, key, OperationKind.Get);
-            var answer = await node.Http.GetAsync(key);
-            Record(pending, OperationKind.Get, answer);
-            return answer.Outcome == OperationOutcome.Ok ? null : $"{key} through {node.Name}: {answer}";
-        });
-    }
+        var pending = History.Invoke(HttpWorkers + CountingWorkers, key, OperationKind.Get);
+        var answer = await node.Http.GetAsync(key);
+        Record(pending, OperationKind.Get, answer);
+        return answer.Outcome == OperationOutcome.Ok ? null : $"{key} through {node.Name}: {answer}";
+    });
 
-    string KeyName(int number) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}-key-{number}");
+    string KeyName(int number) => string.Create(CultureInfo.InvariantCulture, $"{prefix}-key-{number}");
 
-    string CounterName(int number) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}-counter-{number}");
+    string CounterName(int number) => string.Create(CultureInfo.InvariantCulture, $"{prefix}-counter-{number}");
 }

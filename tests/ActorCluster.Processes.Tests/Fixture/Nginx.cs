@@ -1,15 +1,15 @@
-using System.Diagnostics;
 using ActorCluster.Remoting.Tests.Tls;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 
 /// <summary>A real nginx with one server on loopback. The variable <see cref="Variable"/> holds the path of the program.</summary>
-sealed class Nginx : IAsyncDisposable
+sealed class Nginx : IDisposable
 {
     public const string Variable = "NGINX";
 
     readonly string _directory = Directory.CreateTempSubdirectory("nginx").FullName;
-    readonly Process _process;
+    readonly Command _process;
 
     Nginx(int port, string listenOptions, string locations)
     {
@@ -28,28 +28,20 @@ sealed class Nginx : IAsyncDisposable
               }
             }
             """);
-        _process = Process.Start(Environment.GetEnvironmentVariable(Variable)!, ["-p", _directory, "-c", "nginx.conf", "-e", "error.log"]);
+        _process = Command.Start(_directory, Environment.GetEnvironmentVariable(Variable)!, "-p", _directory, "-c", "nginx.conf", "-e", "stderr");
     }
-
-    string Log => File.ReadAllText(Path.Combine(_directory, "error.log"));
 
     /// <summary>Starts nginx and waits until it listens, which it does before it writes its process id.</summary>
     public static async Task<Nginx> StartAsync(int port, string listenOptions, string locations)
     {
         var nginx = new Nginx(port, listenOptions, locations);
-        while (!File.Exists(Path.Combine(nginx._directory, "pid")))
-        {
-            if (nginx._process.HasExited) Assert.Fail($"nginx exited: {nginx.Log}");
-            await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
-        }
-
+        await UntilAsync(() => !nginx._process.IsRunning || File.Exists(Path.Combine(nginx._directory, "pid")));
+        Assert.True(nginx._process.IsRunning, nginx._process.Output);
         return nginx;
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
         _process.Dispose();
         Directory.Delete(_directory, recursive: true);
     }

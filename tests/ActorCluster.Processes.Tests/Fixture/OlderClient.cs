@@ -7,13 +7,16 @@ namespace ActorCluster.Processes.Tests.Fixture;
 /// <summary>
 /// A client of the legacy APIs that behaves like the original clients: it calls any node and then the leader that a rejection names.
 /// </summary>
-sealed class OlderClient(ProcessCluster cluster) : IDisposable
+sealed class OlderClient(ProcessCluster cluster)
 {
+    const string KeyApi = "--legacy-key-value-api", RaftApi = "--legacy-raft-api", TableApi = "--legacy-table-api";
+
+    static readonly string[] Apis = [KeyApi, RaftApi, TableApi];
     static readonly JsonElement Nothing = JsonElement.Parse("{}");
+    static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(20) };
 
-    readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(20) };
-
-    public void Dispose() => _http.Dispose();
+    /// <summary>Returns the options with which a node serves the legacy APIs.</summary>
+    public static string[] Options() => [.. Apis.SelectMany(api => (string[])[api, Ports.TakeAddress()])];
 
     /// <summary>Sends a request. The status is 0 if there was no response.</summary>
     public async Task<(int Status, JsonElement Body)> SendAsync(HttpMethod method, string url, object? body = null)
@@ -24,7 +27,7 @@ sealed class OlderClient(ProcessCluster cluster) : IDisposable
             {
                 Content = body is null ? null : JsonContent.Create(body, options: JsonSerializerOptions.Default),
             };
-            using var answer = await _http.SendAsync(request);
+            using var answer = await Http.SendAsync(request);
             return ((int)answer.StatusCode, JsonElement.Parse(await answer.Content.ReadAsStringAsync()));
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
@@ -33,24 +36,26 @@ sealed class OlderClient(ProcessCluster cluster) : IDisposable
         }
     }
 
-    public static string Keys(NodeProcess node) => $"http://{node.Settings.Host}:{node.Settings.HttpPort + 1}";
+    static string UrlOf(NodeProcess node, string api) => $"http://{node.Settings.More.SkipWhile(option => option != api).ElementAt(1)}";
 
     public Task<(int Status, JsonElement Body)> SetAsync(NodeProcess node, string key, string value) =>
-        SendAsync(HttpMethod.Put, Keys(node) + "/set", new { key, value });
+        SendAsync(HttpMethod.Put, UrlOf(node, KeyApi) + "/set", new { key, value });
 
     public async Task<string?> GetAsync(NodeProcess node, string key) =>
-        await SendAsync(HttpMethod.Get, $"{Keys(node)}/get?key={key}") is (200, var body) ? body.GetProperty("value").GetString() : null;
+        await SendAsync(HttpMethod.Get, $"{UrlOf(node, KeyApi)}/get?key={key}") is (200, var body)
+            ? body.GetProperty("value").GetString()
+            : null;
 
     /// <summary>Returns the node's Raft status, or null if it does not respond.</summary>
     public async Task<RaftView?> StatusAsync(NodeProcess node) =>
-        await SendAsync(HttpMethod.Get, $"http://{node.Settings.Host}:{node.Settings.HttpPort + 2}/raft/status") is (200, var body)
+        await SendAsync(HttpMethod.Get, $"{UrlOf(node, RaftApi)}/raft/status") is (200, var body)
             ? body.Deserialize<RaftView>(JsonSerializerOptions.Web)
             : null;
 
     /// <summary>Sends a table operation, and resends it once to the leader that a rejection names.</summary>
     public async Task<(int Status, JsonElement Body)> TableAsync(NodeProcess node, string operation, object body)
     {
-        var first = await SendAsync(HttpMethod.Post, $"http://{node.Settings.Host}:{node.Settings.HttpPort + 3}/{operation}", body);
+        var first = await SendAsync(HttpMethod.Post, $"{UrlOf(node, TableApi)}/{operation}", body);
         if (first.Status != 421) return first;
         var leader = Regex.Match(first.Body.GetProperty("error").GetString()!, @"^Not a leader\. Please send request to leader \S+ \((\S+):(\d+)\)$");
         Assert.True(leader.Success, first.Body.ToString());
@@ -101,7 +106,7 @@ sealed class OlderClient(ProcessCluster cluster) : IDisposable
         {
             await cluster.EventuallyAsync(async () =>
             {
-                var (status, body) = await SendAsync(HttpMethod.Get, $"{Keys(node)}/get?key={key}");
+                var (status, body) = await SendAsync(HttpMethod.Get, $"{UrlOf(node, KeyApi)}/get?key={key}");
                 return (value is null ? status == 404 : status == 200 && body.GetProperty("value").GetString() == value)
                     ? null
                     : $"{key} at {node.Name}: {status} {body}";

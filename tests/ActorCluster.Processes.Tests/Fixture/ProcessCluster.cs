@@ -1,92 +1,32 @@
-using System.Diagnostics;
-using System.Globalization;
+using ActorCluster.Client;
 using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 
-/// <summary>A cluster of real processes on this machine, with its data below the test's output directory (a real disk).</summary>
-sealed class ProcessCluster : IDisposable
+/// <summary>A cluster of real processes, which a <see cref="ProcessClusterBuilder"/> creates. This file starts and stops its nodes.</summary>
+sealed partial class ProcessCluster(string directory, IReadOnlyList<NodeProcess> nodes) : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-    static int _count;
+    public static readonly TimeSpan Patience = WaitTimeout;
 
-    readonly string _directory;
     readonly HashSet<NodeProcess> _expectedDown = [];
+    readonly List<NodeProcess> _others = [];
 
-    ProcessCluster(string directory, IReadOnlyList<NodeProcess> nodes)
-    {
-        _directory = directory;
-        Nodes = nodes;
-    }
-
-    public IReadOnlyList<NodeProcess> Nodes { get; private set; }
+    public IReadOnlyList<NodeProcess> Nodes { get; private set; } = nodes;
 
     public IEnumerable<NodeProcess> Running => Nodes.Where(n => n.IsRunning && !n.IsPaused);
 
     public IEnumerable<string> Addresses => Nodes.Select(n => n.Settings.Address);
 
-    /// <summary>
-    /// Starts nodes and waits until they serve. <paramref name="more"/> returns extra options by node name; <paramref name="start"/> replaces the
-    /// default of starting all nodes at once.
-    /// </summary>
-    public static async Task<ProcessCluster> StartAsync(
-        int partitions,
-        int snapshotEntries = 100,
-        int nodes = 3,
-        string placementInterval = "1s",
-        bool leaseReads = false,
-        Func<string, string[]>? more = null,
-        FailingDisk? on = null,
-        long heapBytes = 0,
-        Func<IReadOnlyList<NodeProcess>, Task>? start = null,
-        bool older = false,
-        string? program = null,
-        string? token = null)
+    /// <summary>Starts the nodes that do not run yet, and waits until all serve.</summary>
+    public Task StartAsync()
     {
-        var directory = on?.Directory ?? NewDirectory();
-        var ports = Enumerable.Range(0, nodes).Select(_ => (Cluster: Ports.Take(), Http: Ports.Take(older ? 4 : 1))).ToList();
-        var seeds = string.Join(',', ports.Select(p => $"127.0.0.1:{p.Cluster}"));
-        var processes = ports.Select((p, i) => new NodeProcess(new NodeSettings(
-            $"n{i + 1}",
-            p.Cluster, p.Http, seeds, nodes, Path.Combine(directory, $"n{i + 1}"), partitions, snapshotEntries, placementInterval, leaseReads)
-        {
-            More = more?.Invoke(string.Create(CultureInfo.InvariantCulture, $"n{i + 1}")) ?? [],
-            Within = on?.Within ?? [],
-            HeapBytes = heapBytes,
-            ServesOlder = older,
-            Program = program,
-            Token = token,
-        })).ToList();
-        return await StartAsync(new ProcessCluster(directory, processes), start);
+        foreach (var node in Nodes) Start(node);
+        return AreReadyAsync();
     }
 
-    /// <summary>
-    /// Starts a node on every host of a test network and waits until they serve. <paramref name="more"/> returns extra options by host.
-    /// </summary>
-    public static Task<ProcessCluster> StartAsync(
-        TestNetwork network,
-        int nodes,
-        int partitions,
-        Func<int, string[]> more,
-        string? program = null,
-        string? nodeDll = null,
-        string? token = null)
-    {
-        const int Port = 4050;
-        const int Http = 8080;
-        var directory = NewDirectory();
-        var seeds = string.Join(',', Enumerable.Range(0, nodes).Select(i => $"{network.AddressOf(i)}:{Port}"));
-        return StartAsync(new ProcessCluster(directory, [.. Enumerable.Range(0, nodes).Select(i => new NodeProcess(
-            new NodeSettings($"n{i + 1}", Port, Http, seeds, nodes, Path.Combine(directory, $"n{i + 1}"), partitions, 100, "1s")
-            {
-                Host = network.AddressOf(i),
-                Within = network.On(i),
-                More = more(i),
-                Program = program,
-                NodeDll = nodeDll,
-                Token = token,
-            }))]));
-    }
+    /// <summary>Connects a client, whose requests by default outlast every fault.</summary>
+    public Task<ActorClusterClient> ConnectAsync(int? timeoutSeconds = null) => ActorClusterClient.ConnectAsync(
+        Addresses, new() { RequestTimeout = timeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : Patience });
 
     /// <summary>Moves all nodes to their hosts' second addresses, which also become the seeds. The nodes must be down.</summary>
     public void MoveAll(TestNetwork network)
@@ -95,41 +35,22 @@ sealed class ProcessCluster : IDisposable
         for (var i = 0; i < Nodes.Count; i++) Nodes[i].Move(Nodes[i].Settings with { Host = network.SecondAddressOf(i), Seeds = seeds });
     }
 
-    static string NewDirectory() => Path.Combine(
-        AppContext.BaseDirectory,
-        "cluster-data",
-        string.Create(CultureInfo.InvariantCulture, $"{Environment.ProcessId}-{Interlocked.Increment(ref _count)}"));
-
-    static async Task<ProcessCluster> StartAsync(ProcessCluster cluster, Func<IReadOnlyList<NodeProcess>, Task>? start = null)
-    {
-        try
-        {
-            if (start is not null) await start(cluster.Nodes);
-            foreach (var node in cluster.Nodes) node.Start();
-            await cluster.AreReadyAsync();
-            return cluster;
-        }
-        catch
-        {
-            cluster.Dispose();
-            throw;
-        }
-    }
-
     /// <summary>Starts one more node, which joins the cluster.</summary>
     public NodeProcess Join()
     {
-        var name = string.Create(CultureInfo.InvariantCulture, $"n{Nodes.Count + 1}");
-        var node = new NodeProcess(Nodes[0].Settings with
-        {
-            Name = name,
-            Port = Ports.Take(),
-            HttpPort = Ports.Take(Nodes[0].Settings.ServesOlder ? 4 : 1),
-            DataDirectory = Path.Combine(_directory, name),
-        });
+        var first = Nodes[0].Settings;
+        var node = new NodeProcess(first.Sibling($"n{Nodes.Count + 1}") with { More = first.More });
         Nodes = [.. Nodes, node];
         node.Start();
         return node;
+    }
+
+    /// <summary>Starts a node that is not a member, such as an application node. It ends with the cluster.</summary>
+    public NodeProcess StartOther(NodeSettings settings)
+    {
+        _others.Add(new NodeProcess(settings));
+        _others[^1].Start();
+        return _others[^1];
     }
 
     /// <summary>Starts stopped nodes, resumes paused ones, and waits until all serve.</summary>
@@ -153,57 +74,6 @@ sealed class ProcessCluster : IDisposable
         await AreReadyAsync();
     }
 
-    /// <summary>Waits until every running node says that it serves and all agree on one leader of every group.</summary>
-    Task AreReadyAsync() => EventuallyAsync(async () =>
-    {
-        foreach (var node in Running)
-        {
-            var health = await node.Http.HealthAsync();
-            if (!health.IsOk) return $"{node.Name} is not healthy: {health}";
-        }
-
-        return await LeadershipProblemAsync();
-    });
-
-    public Task HealthyAsync(NodeProcess node) => EventuallyAsync(async () =>
-    {
-        var health = await node.Http.HealthAsync();
-        return health.IsOk ? null : $"{node.Name} is not healthy: {health}";
-    });
-
-    /// <summary>Waits until the running nodes agree on one leader of every group.</summary>
-    public Task AgreeOnLeadersAsync() => EventuallyAsync(LeadershipProblemAsync);
-
-    /// <summary>Waits until every partition is led by its first replica. Until then, the cluster transfers leadership deliberately.</summary>
-    public Task BalanceLeadersAsync() => EventuallyAsync(async () =>
-    {
-        foreach (var node in Running.ToList())
-        {
-            if (await node.Http.PartitionsAsync() is not { } partitions) return $"{node.Name} does not show its partitions";
-            var away = partitions.Count(p => p.Leader != p.Replicas[0]);
-            if (away > 0) return $"{away} partitions are not led by the first of their replicas, as {node.Name} sees it";
-        }
-
-        return null;
-    });
-
-    /// <summary>
-    /// Waits until no group has changed its term or its leader for a time. A node or a disk that the machine stalls causes a correct election, so the
-    /// time then starts again. A cluster that keeps holding elections fails the test.
-    /// </summary>
-    public Task KeepsLeadersAsync(TimeSpan time)
-    {
-        var (before, stable) = ("", Stopwatch.StartNew());
-        return EventuallyAsync(async () =>
-        {
-            var replicas = (await GroupsAsync())?.Values.SelectMany(g => g).ToList();
-            var now = string.Join('\n', replicas?.Select(g => $"{g.Name}: {g.Role} in term {g.Term} of {g.LeaderName}") ?? []);
-            if (now != before || replicas?.TrueForAll(g => g is { Role: "Leader" or "Follower", LeaderName: not "" }) != true) stable.Restart();
-            before = now;
-            return stable.Elapsed >= time ? null : $"the leaders have been stable for only {stable.Elapsed}:\n{now}";
-        });
-    }
-
     public Task EventuallyAsync(Func<Task<string?>> problem, TimeSpan? within = null)
     {
         var started = Running.ToList();
@@ -215,7 +85,8 @@ sealed class ProcessCluster : IDisposable
                     Assert.Fail($"{node.Name} exited unexpectedly:\n{node.Log()}");
                 return await problem();
             },
-            Logs);
+            Logs,
+            backsOff: true);
     }
 
     /// <summary>kill -9.</summary>
@@ -225,10 +96,10 @@ sealed class ProcessCluster : IDisposable
         node.Kill();
     }
 
-    public async Task<int> StopAsync(NodeProcess node)
+    public Task<int> StopAsync(NodeProcess node)
     {
         _expectedDown.Add(node);
-        return await node.StopAsync();
+        return node.StopAsync();
     }
 
     /// <summary>Allows the node to exit on its own from now on.</summary>
@@ -249,131 +120,20 @@ sealed class ProcessCluster : IDisposable
         await EventuallyAsync(() => ClusterHealth.FindProblemAsync(Nodes));
     }
 
-    /// <summary>Waits until every running node shows the same members: exactly these nodes, at their current addresses, and all Up.</summary>
-    public async Task<MembersView> MembershipAsync()
+    /// <summary>Stops a node gracefully if it runs, and restarts it with other settings.</summary>
+    public async Task DeployAsync(NodeProcess node, NodeSettings settings)
     {
-        MembersView? shown = null;
-        await EventuallyAsync(async () =>
-        {
-            shown = null;
-            foreach (var node in Running.ToList())
-            {
-                if (await node.Http.MembersAsync() is not { } theirs) return $"{node.Name} does not show its members";
-                var standing =
-                    theirs with { Members = [.. theirs.Members.Where(m => m.State != "Removed").OrderBy(m => m.Name, StringComparer.Ordinal)] };
-                if (!standing.Members.Select(m => (m.Name, m.Address, m.State)).SequenceEqual(Nodes.Select(n => (n.Name, n.Settings.Address, "Up"))))
-                    return $"{node.Name} shows {string.Join(", ", standing.Members)}";
-                if (shown is not null
-                    && (shown.ClusterId != standing.ClusterId || shown.View != standing.View || !shown.Members.SequenceEqual(standing.Members)))
-                    return $"{node.Name} shows view {standing.View} with {string.Join(", ", standing.Members)}, "
-                        + $"another view {shown.View} with {string.Join(", ", shown.Members)}";
-                shown = standing;
-            }
-
-            return shown is null ? "no node runs" : null;
-        });
-        return shown!;
+        if (node.IsRunning) Assert.Equal(0, await StopAsync(node));
+        node.Move(settings);
+        await RestartAsync(node);
     }
 
-    /// <summary>Waits until every other running node shows a node in a state.</summary>
-    public Task OthersShowAsync(NodeProcess node, string state) => EventuallyAsync(async () =>
-    {
-        foreach (var other in Running.Where(n => n != node).ToList())
-        {
-            var shown = (await other.Http.MembersAsync())?.Members.Where(m => m.Name == node.Name).Select(m => m.State).ToList();
-            if (shown?.Contains(state) != true) return $"{other.Name} shows {node.Name} as {string.Join(", ", shown ?? [])}, not as {state}";
-        }
-
-        await ClusterHealth.AssertShowsLossesAsync(Nodes);
-        return null;
-    });
-
-    /// <summary>Returns the groups that each running node shows, or null if a node does not respond.</summary>
-    public async Task<Dictionary<NodeProcess, IReadOnlyList<GroupView>>?> GroupsAsync()
-    {
-        var all = new Dictionary<NodeProcess, IReadOnlyList<GroupView>>();
-        foreach (var node in Running.ToList())
-        {
-            if (await node.Http.GroupsAsync() is not { } groups) return null;
-            all.Add(node, groups);
-        }
-
-        return all;
-    }
-
-    /// <summary>The running node that leads most partitions, and the one that leads fewest, once all agree.</summary>
-    public async Task<(NodeProcess Most, NodeProcess Fewest)> LeadersAsync()
-    {
-        await AgreeOnLeadersAsync();
-        Dictionary<NodeProcess, IReadOnlyList<GroupView>>? groups = null;
-        await EventuallyAsync(async () => (groups = await GroupsAsync()) is null ? "a node does not show its groups" : null);
-        var order = groups!.OrderByDescending(g => g.Value.Count(v => v.IsPartition && v.Leads)).Select(g => g.Key).ToList();
-        return (order[0], order[^1]);
-    }
-
-    /// <summary>Sums each partition's highest commit and last index. During a transfer, no replica or two can report that they lead.</summary>
-    public async Task<(ulong Commit, ulong Last)> ProgressAsync()
-    {
-        ulong commit = 0, last = 0;
-        await EventuallyAsync(async () =>
-        {
-            if (await GroupsAsync() is not { } all) return "a node does not show its groups";
-            var partitions = all.Values.SelectMany(g => g).Where(g => g.IsPartition).GroupBy(g => g.Id).ToList();
-            commit = (ulong)partitions.Sum(replicas => (long)replicas.Max(g => g.CommitIndex));
-            last = (ulong)partitions.Sum(replicas => (long)replicas.Max(g => g.LastIndex));
-            return null;
-        });
-        return (commit, last);
-    }
-
-    /// <summary>Writes through a node, retrying until the write is acknowledged. Use this for test setup.</summary>
-    public Task WriteAsync(NodeProcess through, string key, string value) => EventuallyAsync(async () =>
-    {
-        var response = await through.Http.PutAsync(key, value);
-        return response.IsOk ? null : $"PUT {key} through {through.Name}: {response}";
-    });
-
-    /// <summary>Waits until every running node returns the value for a key or, if the value is null, reports that the key does not exist.</summary>
-    public async Task ReadsAsync(string key, string? value)
-    {
-        foreach (var node in Running.ToList())
-        {
-            await EventuallyAsync(async () =>
-            {
-                var response = await node.Http.GetAsync(key);
-                if (response.IsOk && value is not null && response.Value != value)
-                    Assert.Fail($"{node.Name} reads {key} = {response.Value}, not {value}; a read that succeeds is never stale\n{Logs()}");
-                return (value is null ? response.IsNotFound : response.IsOk) ? null : $"GET {key} through {node.Name}: {response}";
-            });
-        }
-    }
-
-    public string Logs() => string.Join("\n\n", Nodes.Select(n => n.Log()));
+    public string Logs() => string.Join("\n\n", Nodes.Concat(_others).Select(n => n.Log()));
 
     public void Dispose()
     {
-        foreach (var node in Nodes) node.Dispose();
-        if (Environment.GetEnvironmentVariable("KEEP_CLUSTER_DATA") is null && Directory.Exists(_directory))
-            Directory.Delete(_directory, recursive: true);
-    }
-
-    async Task<string?> LeadershipProblemAsync()
-    {
-        if (await GroupsAsync() is not { } all) return "a node does not show its groups";
-        // Identify groups by ID, because during a merge the new partition has the same name as the lower one.
-        foreach (var group in all.Values.SelectMany(g => g).DistinctBy(g => g.Id).OrderBy(g => g.Id))
-        {
-            var replicas = all.Where(n => n.Value.Any(g => g.Id == group.Id)).Select(n => (Node: n.Key, Group: n.Value.Single(g => g.Id == group.Id)))
-                .ToList();
-            var leaders = replicas.Where(r => r.Group.Leads).ToList();
-            if (leaders.Count != 1) return $"{group.Name} has {leaders.Count} leaders: {Show()}";
-            if (replicas.Any(r => r.Group.Term != leaders[0].Group.Term || r.Group.LeaderName != leaders[0].Node.Name))
-                return $"{group.Name} does not agree on its leader: {Show()}";
-
-            string Show() =>
-                string.Join("; ", replicas.Select(r => $"{r.Node.Name} is {r.Group.Role} in term {r.Group.Term} of {r.Group.LeaderName}"));
-        }
-
-        return null;
+        foreach (var node in _others.Concat(Nodes)) node.Dispose();
+        if (Environment.GetEnvironmentVariable("KEEP_CLUSTER_DATA") is null && Directory.Exists(directory))
+            Directory.Delete(directory, recursive: true);
     }
 }

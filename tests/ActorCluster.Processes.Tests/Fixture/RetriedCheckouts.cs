@@ -8,7 +8,7 @@ namespace ActorCluster.Processes.Tests.Fixture;
 /// <summary>Runs checkouts whose handlers pay, throw and compensate, and whose callers retry with the same key after any failure.</summary>
 sealed class RetriedCheckouts(ActorClusterClient client)
 {
-    const int Callers = 18;
+    const int Callers = 18, SteadyCallers = 3;
     const int LongestOutageMs = 1_200;
     const string Rejected = "may have undone";
 
@@ -23,13 +23,14 @@ sealed class RetriedCheckouts(ActorClusterClient client)
     long _started = FirstNumber;
     volatile bool _isStopped;
     volatile bool _hasFaults;
+    volatile Task _recovery = Task.CompletedTask;
     Task[] _tasks = [];
 
     /// <summary>Runs checkouts before, during and after some faults, until all have ended.</summary>
     public async Task RunAsync(Func<Task> faults)
     {
         _isStopped = false;
-        var callers = Enumerable.Range(0, Callers).Select(_ => Task.Run(CallAsync)).ToArray();
+        var callers = Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(caller))).ToArray();
         _tasks = [.. callers, WatchDeadLettersAsync(until: Task.WhenAll(callers))];
         try
         {
@@ -47,11 +48,18 @@ sealed class RetriedCheckouts(ActorClusterClient client)
 
         bool WasRejected(RetriedBy form) => _results.Any(result => result.Basket.RetriedBy == form && !result.IsComplete);
 
-        async Task CallAsync()
+        async Task CallAsync(int caller)
         {
-            while (!_isStopped) _results.Enqueue(await CheckOutAsync(Interlocked.Increment(ref _started)));
+            while (!_isStopped)
+            {
+                _results.Enqueue(await CheckOutAsync(Interlocked.Increment(ref _started)));
+                if (caller >= SteadyCallers) await Task.WhenAny(_recovery);
+            }
         }
     }
+
+    /// <summary>Lets only a few callers begin new checkouts until a node has returned, because the full load would delay its start.</summary>
+    public Task ThrottleUntil(Task recovery) => _recovery = recovery;
 
     /// <summary>Waits until as many checkouts have ended as were in flight.</summary>
     public Task ProgressAsync()

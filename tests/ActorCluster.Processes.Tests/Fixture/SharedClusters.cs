@@ -19,7 +19,8 @@ public sealed class SharedClusters : IDisposable
             return cluster;
         }
 
-        cluster = await ProcessCluster.StartAsync(partitions, SnapshotEntries, older: true);
+        cluster =
+            await new ProcessClusterBuilder(partitions) { SnapshotEntries = SnapshotEntries, OptionsOf = _ => OlderClient.Options() }.StartAsync();
         _clusters.Add(partitions, cluster);
         return cluster;
     }

@@ -2,13 +2,12 @@ using ActorCluster.Client;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Remoting.Tests.Tls;
-using ActorCluster.Testing.Commands;
 using Proto.Remote.GrpcNet;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 
 /// <summary>Three standalone storage nodes that require TLS and tokens, and the application nodes that a test starts.</summary>
-sealed class SplitCluster : IAsyncDisposable
+sealed class SplitCluster(string program, TestNetwork? network) : IAsyncDisposable
 {
     public const int StorageNodes = 3;
 
@@ -18,8 +17,6 @@ sealed class SplitCluster : IAsyncDisposable
     /// <summary>The limit for every wait. Eight nodes that start together on a busy machine need minutes.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
-    const string Secret = TestSecret.Text;
-
     /// <summary>
     /// A busy machine stalls a process for longer than the default timeouts, which causes a correct election. With these settings, only a storage
     /// node that is silent for five seconds does.
@@ -28,15 +25,11 @@ sealed class SplitCluster : IAsyncDisposable
 
     readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-split-");
     readonly TestAuthority _authority = new("the cluster");
-    readonly List<NodeProcess> _started = [];
-    readonly TestNetwork? _network;
-    readonly string _program;
     ProcessCluster? _storage;
     ActorClusterClient? _client;
     string _applicationToken = "";
     string _initialStorage = "";
-
-    SplitCluster(string program, TestNetwork? network) => (_program, _network) = (program, network);
+    int _applicationNodes;
 
     /// <summary>Gets an operator's client. Its requests outlast every fault.</summary>
     public ActorClusterClient Client => _client!;
@@ -74,7 +67,7 @@ sealed class SplitCluster : IAsyncDisposable
     /// <param name="heapBytes">Its heap limit, or 0 for no limit.</param>
     public NodeProcess Add(int host = StorageNodes, string version = "1.0", long heapBytes = 0)
     {
-        var (name, address, http) = ($"a{_started.Count + 1}", _network?.AddressOf(host) ?? "127.0.0.1", Ports.Take());
+        var (name, address, http) = ($"a{++_applicationNodes}", network?.AddressOf(host) ?? "127.0.0.1", Ports.Take());
         var tls = WriteClientFiles(name);
         var settings = _storage!.Nodes[0].Settings with
         {
@@ -82,9 +75,9 @@ sealed class SplitCluster : IAsyncDisposable
             Host = address,
             Port = http,
             HttpPort = http,
-            Within = _network?.On(host) ?? [],
+            Within = network?.On(host) ?? [],
             HeapBytes = heapBytes,
-            Program = _program,
+            Program = program,
             Application = new()
             {
                 ["Storage"] = "false",
@@ -102,10 +95,7 @@ sealed class SplitCluster : IAsyncDisposable
                 ["StopDelay"] = "1s",
             },
         };
-        var node = new NodeProcess(settings with { More = Arguments(settings) });
-        _started.Add(node);
-        node.Start();
-        return node;
+        return _storage.StartOther(settings with { More = Arguments(settings) });
     }
 
     /// <summary>Waits until the nodes are ready, and every storage node reports them and no others as attached.</summary>
@@ -131,13 +121,7 @@ sealed class SplitCluster : IAsyncDisposable
         async () => await Client.Admin.DeploymentAsync() is var report && condition(report) ? null : $"expected {expected}: {report.Applications}");
 
     /// <summary>Waits for a condition, and fails immediately if a storage node exits.</summary>
-    public Task EventuallyAsync(Func<Task<string?>> problem) => Eventually.HoldsAsync(
-        Patience,
-        () =>
-        {
-            foreach (var node in _storage!.Nodes.Where(node => !node.IsRunning)) Assert.Fail($"{node.Name} exited unexpectedly:\n{node.Log()}");
-            return problem();
-        });
+    public Task EventuallyAsync(Func<Task<string?>> problem) => _storage!.EventuallyAsync(problem, Patience);
 
     /// <summary>Returns the responses of the storage nodes to a health check, all of which must be successful.</summary>
     public async Task<string> StorageHealthAsync()
@@ -155,12 +139,11 @@ sealed class SplitCluster : IAsyncDisposable
         Assert.Equal(_initialStorage, await DescribeStorageAsync());
     }
 
-    public string Logs() => string.Join("\n\n", _started.Select(node => node.Log()).Prepend(_storage?.Logs()));
+    public string Logs() => _storage!.Logs();
 
     public async ValueTask DisposeAsync()
     {
         if (_client is not null) await _client.DisposeAsync();
-        foreach (var node in _started) node.Dispose();
         _storage?.Dispose();
         _directory.Delete(recursive: true);
     }
@@ -168,7 +151,7 @@ sealed class SplitCluster : IAsyncDisposable
     async Task StartStorageAsync(string[] more)
     {
         var secret = Path.Combine(_directory.FullName, "secret");
-        await File.WriteAllTextAsync(secret, Secret);
+        await File.WriteAllTextAsync(secret, TestSecret.Text);
         var tls = _authority.Write(Path.Combine(_directory.FullName, MemberName), _authority.Sign(MemberName));
         string[] options =
         [
@@ -176,11 +159,14 @@ sealed class SplitCluster : IAsyncDisposable
             "--tokens", "true", "--cluster-secret", secret, .. Timeouts, .. more,
             .. more.Contains("--leader-balance-after") ? [] : (string[])["--leader-balance-after", "100ms"],
         ];
-        _storage = await (_network is null
-            ? ProcessCluster.StartAsync(Partitions, nodes: StorageNodes, more: _ => options, token: Secret)
-            : ProcessCluster.StartAsync(_network, StorageNodes, Partitions, _ => options, token: Secret));
+        _storage = await new ProcessClusterBuilder(Partitions, options)
+        {
+            Nodes = StorageNodes,
+            Network = network,
+            Configure = node => node with { Token = TestSecret.Text },
+        }.StartAsync();
 
-        var clientOptions = new ActorClusterClientOptions { Tls = WriteClientFiles("operator"), Token = Secret, RequestTimeout = Patience };
+        var clientOptions = new ActorClusterClientOptions { Tls = WriteClientFiles("operator"), Token = TestSecret.Text, RequestTimeout = Patience };
         await using (var first = await ActorClusterClient.ConnectAsync(_storage.Addresses, clientOptions))
         {
             _applicationToken = await first.Access.CreateAsync("application", AccessRole.Application);

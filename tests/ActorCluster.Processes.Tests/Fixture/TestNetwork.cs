@@ -69,6 +69,9 @@ sealed class TestNetwork : IDisposable
     /// <summary>The reason why test networks are unavailable on this machine, or null if they are available.</summary>
     public static string? WhyNot { get; } = Try();
 
+    /// <summary>Creates a network, or returns null if this machine has none.</summary>
+    public static TestNetwork? TryCreate(int hosts) => WhyNot is null ? new(hosts) : null;
+
     /// <summary>The address at which the hosts reach this process.</summary>
     public string OwnAddress => $"{_subnet}.254";
 

@@ -48,6 +48,9 @@ public class ChildProcess(string name, params IReadOnlyList<string> commandLine)
     /// <inheritdoc cref="Lines"/>
     public string Output => string.Join('\n', Lines);
 
+    /// <summary>Gets how long the process may take to exit.</summary>
+    protected virtual TimeSpan ExitTimeout => Timeout;
+
     /// <summary>Returns the latest lines, each with the name of the process.</summary>
     public string Log() => string.Join('\n', Lines.TakeLast(LoggedLines).Select(line => $"[{Name}] {line}"));
 
@@ -124,7 +127,8 @@ public class ChildProcess(string name, params IReadOnlyList<string> commandLine)
                 return $"{Name} is unreachable: {e.Message}";
             }
         },
-        Log);
+        Log,
+        backsOff: true);
 
     public void Signal(int signal) => Signals.Send(Id, signal);
 
@@ -162,9 +166,9 @@ public class ChildProcess(string name, params IReadOnlyList<string> commandLine)
     public async Task<int> EndAsync(TimeSpan? timeout = null)
     {
         var process = _process!;
-        using var limit = new CancellationTokenSource(timeout ?? Timeout);
+        using var limit = new CancellationTokenSource(timeout ?? ExitTimeout);
         await process.WaitForExitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!process.HasExited) Assert.Fail($"{Name} did not exit within {timeout ?? Timeout}:\n{Log()}");
+        if (!process.HasExited) Assert.Fail($"{Name} did not exit within {timeout ?? ExitTimeout}:\n{Log()}");
         _isRunning = false;
         return process.ExitCode;
     }
