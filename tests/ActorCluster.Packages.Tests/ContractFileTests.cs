@@ -1,5 +1,4 @@
 using System.Text;
-using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Packages.Tests;
 
@@ -82,26 +81,28 @@ public class ContractFileTests(Installation installed)
         async Task<string> BuildAsync(string field, string property)
         {
             await File.WriteAllTextAsync(source, grain.Replace("= [];", $"= []; int {field}; public int Visit() => ++{field};"));
-            var (_, output) = await Command.TryAsync(folder, "dotnet", "build", $"-p:{property}");
+            var (_, output) = await installed.Sdk.TryAsync(folder, "build", RestoreOnce(folder), $"-p:{property}");
             return output;
         }
     }
 
     static string ContractOf(string folder) => Path.Combine(folder, "GrainContracts.txt");
 
-    static async Task AssertBuildsAsync(string folder, string source, params string[] options)
+    static string RestoreOnce(string folder) => Directory.Exists(Path.Combine(folder, "obj")) ? "--no-restore" : "-restore";
+
+    async Task AssertBuildsAsync(string folder, string source, params string[] options)
     {
         var (code, output) = await BuildAsync(folder, source, options);
         Assert.True(code == 0 && !output.Contains("ACTOR0", StringComparison.Ordinal), output);
     }
 
-    static async Task<(int Code, string Output)> BuildAsync(string folder, string source, params string[] options)
+    async Task<(int Code, string Output)> BuildAsync(string folder, string source, params string[] options)
     {
         var file = Path.Combine(folder, "Account.cs");
         if (!File.Exists(file) || await File.ReadAllTextAsync(file) != source) await File.WriteAllTextAsync(file, source);
 
         // CI runs these tests too, but the builds stand for local ones.
-        return await Command.TryAsync(folder, "dotnet", ["build", "-p:CI=false", .. options]);
+        return await installed.Sdk.TryAsync(folder, ["build", RestoreOnce(folder), "-p:CI=false", .. options]);
     }
 
     async Task<string> CreateAsync(string name)

@@ -1,5 +1,3 @@
-using ActorCluster.Testing.Commands;
-
 namespace ActorCluster.Packages.Tests;
 
 /// <summary>A project without any setting cannot build code that loses data. Generators and analyzers report on different paths.</summary>
@@ -28,11 +26,11 @@ public class DiagnosticTests(Installation installed)
             """);
         await File.WriteAllTextAsync(Path.Combine(folder, "Till.cs"), source);
 
-        var (code, output) = await Command.TryAsync(folder, "dotnet", "build");
+        var (code, output) = await installed.Sdk.TryAsync(folder, "build");
         Assert.Equal(1, code);
         Assert.Contains($"error {id}", output, StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(Path.Combine(folder, "Till.cs"), $"#pragma warning disable {id}\n{source}");
-        await Command.RunAsync(folder, "dotnet", "build", "--no-restore");
+        await installed.Sdk.RunAsync(folder, "build", "--no-restore");
     }
 }

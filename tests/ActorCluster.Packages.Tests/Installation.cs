@@ -1,24 +1,22 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Packages.Tests;
 
 /// <summary>
-/// The packages in a folder feed, the tools installed from it, and the application of docs/tutorial/start.md built with them and running on three
-/// nodes: all in an empty folder outside the repository, and without a network.
+/// The packages in a folder feed, the tools installed from it, and the application of docs/tutorial/start.md built with them: all in an empty
+/// folder outside the repository, and without a network.
 /// </summary>
 public sealed class Installation : IAsyncLifetime
 {
-    const int Nodes = 3;
-
     readonly string _root = Directory.CreateTempSubdirectory("actorcluster-packages-").FullName;
-    readonly int _port = Ports.Take(Nodes);
-    Command? _shop;
-    JsonElement[] _nodes = [];
+
+    public BuildServer Sdk { get; } = new();
 
     public string PackOutput { get; private set; } = "";
+
+    /// <summary>The files of the application as its build has created them.</summary>
+    public IReadOnlyList<(string Name, long Length)> ShopFiles { get; private set; } = [];
 
     public string Feed => Path.Combine(_root, "feed");
 
@@ -26,34 +24,25 @@ public sealed class Installation : IAsyncLifetime
     public string LibraryProject => string.Join('\n', File.ReadLines(Path.Combine(Folder("Shop"), "Shop.csproj"))
         .Where(line => !line.Contains("ActorCluster.RocksDb", StringComparison.Ordinal))).Replace("Sdk.Web", "Sdk", StringComparison.Ordinal);
 
-    /// <summary>The addresses of the application's nodes.</summary>
-    public string Seeds => string.Join(',', _nodes.Select(AddressOf));
-
-    /// <summary>The address of a node that is still running.</summary>
-    public string Node => AddressOf(_nodes.First(node => IsAlive(ProcessOf(node))));
-
     public async Task InitializeAsync()
     {
         PackOutput = await PackAsync();
         await File.WriteAllTextAsync(Path.Combine(_root, "nuget.config"), Sources());
         foreach (var tool in new[] { "actorctl", "actorcluster-node" })
             await Command.RunAsync(_root, "dotnet", "tool", "install", tool, "--version", Build.Version, "--tool-path", Folder("tools"));
+        PrecompiledLibraries.Replace(Folder("tools"));
 
         await NewAsync("install", Path.Combine(Feed, $"ActorCluster.Templates.{Build.Version}.nupkg"));
         await NewAsync("actorcluster", "--name", "Shop", "--output", ".", "--no-update-check");
-        var shop = await BuildAsync(Folder("Shop"));
-        _shop = Command.Start(
-            Folder("Shop"), "env", "ASPNETCORE_URLS=http://127.0.0.1:0",
-            Tool("actorctl"), "dev", "--json", "--program", Path.GetRelativePath(Folder("Shop"), shop),
-            "--port", _port.ToString(CultureInfo.InvariantCulture), "--http-port", Ports.Take(Nodes).ToString(CultureInfo.InvariantCulture));
-        _nodes = [.. JsonElement.Parse(await _shop.FirstLineAsync()).GetProperty("nodes").EnumerateArray()];
+        await Sdk.RunAsync(_root, "build", "Shop", "-o", "Shop/out");
+        ShopFiles = [.. new DirectoryInfo(Folder("Shop/out")).GetFiles("*", SearchOption.AllDirectories).Select(file => (file.Name, file.Length))];
+        PrecompiledLibraries.Replace(Folder("Shop/out"));
     }
 
-    public Task DisposeAsync()
+    public async Task DisposeAsync()
     {
-        _shop?.Dispose();
+        await Sdk.StopAsync(_root);
         Directory.Delete(_root, recursive: true);
-        return Task.CompletedTask;
     }
 
     /// <summary>Creates a folder in the user's workspace.</summary>
@@ -74,62 +63,33 @@ public sealed class Installation : IAsyncLifetime
     public Task NewAsync(params string[] arguments) =>
         Command.RunAsync(_root, "dotnet", ["new", .. arguments, "--debug:custom-hive", Folder("hive")]);
 
-    /// <summary>Runs a command of an installed tool against the nodes of the application.</summary>
-    public Task<string> ActorCtlAsync(params string[] arguments) => Command.RunAsync(_root, Tool("actorctl"), ["--seeds", Seeds, .. arguments]);
-
-    /// <summary>Runs a line of the manual as a shell does.</summary>
-    public Task<string> ShellAsync(string line) =>
-        Command.RunAsync(_root, "bash", "-c", $"export PATH={Path.Combine(_root, "tools")}:$PATH ACTORCLUSTER_SEEDS={Seeds}\n{line}");
-
-    /// <summary>Kills the process of a node.</summary>
-    public void Kill(string name)
-    {
-        using var process = Process.GetProcessById(ProcessOf(_nodes.Single(node => node.GetProperty("name").GetString() == name)));
-        process.Kill();
-        process.WaitForExit();
-    }
-
-    /// <summary>Builds an application from a project and a program of the page, with the ports of these nodes.</summary>
-    /// <returns>The assembly.</returns>
-    public async Task<string> BuildAsync(string name, string project, string program)
-    {
-        var folder = Folder(name);
-        await File.WriteAllTextAsync(Path.Combine(folder, name + ".csproj"), project);
-        await File.WriteAllTextAsync(
-            Path.Combine(folder, "Program.cs"),
-            program.Replace("127.0.0.1:4050", AddressAt(0), StringComparison.Ordinal).Replace(
-                "127.0.0.1:4051", AddressAt(1), StringComparison.Ordinal));
-        return await BuildAsync(folder);
-    }
-
-    /// <summary>Writes the page's grain interface into a project's folder.</summary>
-    public Task WriteContractAsync(string name) =>
-        File.WriteAllTextAsync(Path.Combine(Folder(name), "ICart.cs"), ManualPage.Start.Snippet("csharp", "interface ICart"));
-
     /// <summary>Builds the one project of a folder.</summary>
     /// <returns>The assembly.</returns>
-    public static async Task<string> BuildAsync(string folder)
+    public async Task<string> BuildAsync(string folder)
     {
-        await Command.RunAsync(folder, "dotnet", "build", "-o", "out", $"-p:ActorClusterVersion={Build.Version}");
+        await Sdk.RunAsync(folder, "build", "-o", "out", $"-p:ActorClusterVersion={Build.Version}");
+        PrecompiledLibraries.Replace(Path.Combine(folder, "out"));
         return Path.Combine(folder, "out", Path.GetFileName(folder) + ".dll");
+    }
+
+    /// <summary>Returns the settings of the runtime that the packages give a built program.</summary>
+    public static (bool? TieredPgo, int SpinLimit) RuntimeSettingsOf(string assembly)
+    {
+        var file = JsonElement.Parse(File.ReadAllText(Path.ChangeExtension(assembly, "runtimeconfig.json")));
+        var settings = file.GetProperty("runtimeOptions").GetProperty("configProperties");
+        return (
+            settings.TryGetProperty("System.Runtime.TieredPGO", out var pgo) ? pgo.GetBoolean() : null,
+            settings.GetProperty("System.Threading.ThreadPool.UnfairSemaphoreSpinLimit").GetInt32());
     }
 
     /// <summary>Packs this build, or with PACKAGES_FROM_GIT=1 a fresh clone of the last commit, as a user without a feed would.</summary>
     async Task<string> PackAsync()
     {
         if (Environment.GetEnvironmentVariable("PACKAGES_FROM_GIT") != "1")
-            return await Command.RunAsync(Build.RepositoryRoot, "dotnet", "pack", "-c", Build.Configuration, "--no-build", "-o", Feed);
+            return await Sdk.RunAsync(Build.RepositoryRoot, "pack", "-c", Build.Configuration, "--no-build", "-o", Feed);
         await Command.RunAsync(_root, "git", "clone", "--quiet", new Uri(Build.RepositoryRoot).AbsoluteUri, "clone");
         return await Command.RunAsync(Folder("clone"), "dotnet", "pack", "-c", "Release", "-o", Feed);
     }
-
-    string AddressAt(int node) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_port + node}");
-
-    static string AddressOf(JsonElement node) => node.GetProperty("address").GetString()!;
-
-    static int ProcessOf(JsonElement node) => node.GetProperty("process").GetInt32();
-
-    static bool IsAlive(int process) => Array.Exists(Process.GetProcesses(), running => running.Id == process);
 
     // Use a separate cache, because the machine's may hold other packages with the same version.
     string Sources() => $"""

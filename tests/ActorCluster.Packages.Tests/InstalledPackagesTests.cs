@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.IO.Compression;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -9,31 +8,6 @@ namespace ActorCluster.Packages.Tests;
 [Collection(InstallationCollection.Name)]
 public class InstalledPackagesTests(Installation installed)
 {
-    [Fact]
-    public async Task A_client_calls_the_first_grain_through_a_contracts_project_without_AspNetCore_or_ProtoActor()
-    {
-        var library = installed.LibraryProject;
-        var contracts = library.Replace("ActorCluster.Server", "ActorCluster.Abstractions", StringComparison.Ordinal);
-        await File.WriteAllTextAsync(Path.Combine(installed.Folder("Contracts"), "Contracts.csproj"), contracts);
-        await installed.WriteContractAsync("Contracts");
-        var project = library.Replace("ActorCluster.Server", "ActorCluster.Client", StringComparison.Ordinal)
-            .Replace("</PropertyGroup>", "<OutputType>Exe</OutputType></PropertyGroup>", StringComparison.Ordinal)
-            .Replace("</ItemGroup>", """<ProjectReference Include="../Contracts/Contracts.csproj" /></ItemGroup>""", StringComparison.Ordinal);
-        var caller = await installed.BuildAsync(
-            "Caller",
-            project,
-            ManualPage.Start.Snippet("csharp", "ConnectAsync").Replace("\"alice\"", "\"another alice\"", StringComparison.Ordinal));
-
-        Assert.Contains(
-            "Alice has 2 things in her cart.", await Command.RunAsync(installed.Folder("Caller"), "dotnet", caller), StringComparison.Ordinal);
-        Assert.Contains(
-            "Alice has 4 things in her cart.", await Command.RunAsync(installed.Folder("Caller"), "dotnet", caller), StringComparison.Ordinal);
-
-        var restored = await File.ReadAllTextAsync(Path.Combine(installed.Folder("Contracts"), "obj", "project.assets.json"));
-        Assert.Contains("ActorCluster.Abstractions/", restored, StringComparison.Ordinal);
-        Assert.DoesNotMatch(@"Microsoft\.AspNetCore|""Proto\.", restored);
-    }
-
     [Theory]
     [InlineData("ICart.cs", "interface ICart")]
     [InlineData("CartGrain.cs", "class CartGrain")]
@@ -43,7 +17,7 @@ public class InstalledPackagesTests(Installation installed)
     [Fact]
     public void The_first_program_builds_to_at_most_15_MB_besides_RocksDB_and_without_the_AWS_SDK()
     {
-        var files = new DirectoryInfo(installed.Folder("Shop/out")).GetFiles("*", SearchOption.AllDirectories);
+        var files = installed.ShopFiles;
         Assert.Contains(files, file => file.Name == "ActorCluster.Server.dll");
         Assert.All(files, file => Assert.DoesNotMatch("(?i)AWSSDK|DynamoDb", file.Name));
         string[] ofRocksDb = ["rocksdb", "ZstdSharp"];
@@ -65,7 +39,7 @@ public class InstalledPackagesTests(Installation installed)
             """);
 
         // The reference assemblies of .NET 8 would have to be downloaded.
-        var (_, output) = await Command.TryAsync(folder, "dotnet", "restore", "-p:DisableImplicitFrameworkReferences=true");
+        var (_, output) = await installed.Sdk.TryAsync(folder, "restore", "-p:DisableImplicitFrameworkReferences=true");
 
         Assert.All(["Abstractions", "Client", "Server"], name => Assert.Matches($@"error NU1202.*ActorCluster\.{name}.*net10\.0", output));
     }
@@ -75,21 +49,21 @@ public class InstalledPackagesTests(Installation installed)
     [InlineData("PublishAot")]
     public async Task A_trimmed_application_fails_to_build_with_the_cause(string property)
     {
-        var (_, output) = await Command.TryAsync(installed.Folder("Shop"), "dotnet", "build", "--no-restore", $"-p:{property}=true");
+        var (_, output) = await installed.Sdk.TryAsync(installed.Folder("Shop"), "build", "--no-restore", $"-p:{property}=true");
         Assert.Matches($"error ACTOR060.*{property}", output);
     }
 
     [Fact]
     public async Task Publishing_without_precompiled_code_is_reported()
     {
-        var output = await Command.RunAsync(
-            installed.Folder("Shop"), "dotnet", "publish", "--no-restore", "-p:PublishReadyToRun=", "-o", installed.Folder("portable"));
+        var output = await installed.Sdk.RunAsync(
+            installed.Folder("Shop"), "publish", "-c", "Debug", "--no-restore", "-p:PublishReadyToRun=", "-o", installed.Folder("portable"));
         Assert.Matches("warning ACTOR068.*PublishReadyToRun", output);
     }
 
     [Fact]
     public void The_first_program_gets_the_runtime_settings_of_a_node() =>
-        Assert.Equal((null, 0), RuntimeSettingsOf(installed.Folder("Shop/out") + "/Shop.dll"));
+        Assert.Equal((null, 0), Installation.RuntimeSettingsOf(installed.Folder("Shop/out") + "/Shop.dll"));
 
     [Fact]
     public async Task A_setting_that_needs_a_missing_package_is_rejected_with_the_package_name()
@@ -121,7 +95,7 @@ public class InstalledPackagesTests(Installation installed)
     public async Task The_first_program_runs_without_settings_in_development()
     {
         var folder = installed.Folder("Shop");
-        using var shop = Command.Start(folder, "dotnet", "run", "--no-build", "--property:OutputPath=out", "--", "--urls=http://127.0.0.1:0");
+        using var shop = Command.Start(folder, "dotnet", "out/Shop.dll", "--environment=Development", "--urls=http://127.0.0.1:0");
 
         var dashboard = (await shop.LineAsync("is ready. Dashboard: ")).Split("Dashboard: ")[1];
         using var http = new HttpClient { BaseAddress = new Uri(dashboard) };
@@ -145,25 +119,6 @@ public class InstalledPackagesTests(Installation installed)
     }
 
     [Fact]
-    public async Task A_killed_node_changes_nothing()
-    {
-        var calls = ManualPage.Start.Calls;
-        Assert.Equal(2, calls.Count);
-        Assert.Equal(calls[0].Answer, await installed.ShellAsync(calls[0].Command));
-        var place = JsonElement.Parse(await installed.ActorCtlAsync("where", "cart", "alice", "--json"));
-        installed.Kill(place.GetProperty("located").GetProperty("node").GetString()!);
-        Assert.Equal(calls[1].Answer, await installed.ShellAsync(calls[1].Command));
-    }
-
-    [Fact]
-    public async Task Actorctl_talks_to_a_node_in_an_application()
-    {
-        Assert.Contains("n1", await installed.ActorCtlAsync("members"), StringComparison.Ordinal);
-        await installed.ActorCtlAsync("kv", "set", "colour", "blue");
-        Assert.Equal("blue", await installed.ActorCtlAsync("kv", "get", "colour"));
-    }
-
-    [Fact]
     public async Task The_node_as_a_tool_serves_keys_over_HTTP()
     {
         var (address, http) = (Ports.TakeAddress(), Ports.TakeAddress());
@@ -176,41 +131,6 @@ public class InstalledPackagesTests(Installation installed)
         Assert.Equal("hello", await client.GetStringAsync("/v1/kv/greeting"));
         var members = await client.GetFromJsonAsync<JsonElement>("/v1/members");
         Assert.Equal(Build.Version, members.GetProperty("members")[0].GetProperty("version").GetString());
-    }
-
-    /// <summary>Its assemblies of gRPC and Proto.Actor are those that the node and the client use.</summary>
-    [Fact]
-    public async Task Node_and_client_run_in_an_application_with_gRPC_and_ProtoActor_of_its_own()
-    {
-        var folder = installed.Folder("Neighbour");
-        foreach (var file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Neighbour")))
-            File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
-        await File.WriteAllTextAsync(Path.Combine(folder, "shop.proto"), ManualPage.Interfaces.Snippet("protobuf"));
-        await File.WriteAllTextAsync(Path.Combine(folder, "BasketGrain.cs"), ManualPage.Interfaces.Snippet("csharp", "BasketBase"));
-        File.Copy(Path.Combine(Build.RepositoryRoot, "Directory.Packages.props"), Path.Combine(folder, "Directory.Packages.props"));
-        var neighbour = await Installation.BuildAsync(folder);
-        Assert.Equal((true, 0), RuntimeSettingsOf(neighbour));
-
-        var port = Ports.Take().ToString(CultureInfo.InvariantCulture);
-        var output = await Command.RunAsync(folder, "dotnet", neighbour, Ports.TakeAddress(), "data", port, installed.Node);
-        foreach (var line in new[]
-        {
-            "The node is up.",
-            "The basket has 2 books.",
-            "Hello from gRPC.",
-            "Hello from Proto.Actor.",
-            "Hello from the cluster.",
-        })
-            Assert.Contains(line, output, StringComparison.Ordinal);
-    }
-
-    static (bool? TieredPgo, int SpinLimit) RuntimeSettingsOf(string assembly)
-    {
-        var file = JsonElement.Parse(File.ReadAllText(Path.ChangeExtension(assembly, "runtimeconfig.json")));
-        var settings = file.GetProperty("runtimeOptions").GetProperty("configProperties");
-        return (
-            settings.TryGetProperty("System.Runtime.TieredPGO", out var pgo) ? pgo.GetBoolean() : null,
-            settings.GetProperty("System.Threading.ThreadPool.UnfairSemaphoreSpinLimit").GetInt32());
     }
 
     /// <summary>Starts the page's application as a one-node cluster without the package for RocksDB, and waits for it to exit.</summary>

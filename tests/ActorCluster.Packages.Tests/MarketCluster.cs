@@ -15,7 +15,7 @@ public sealed class MarketCluster(Installation installed) : IAsyncLifetime
     readonly string _folder = installed.Folder("Market");
     readonly HttpClient _http = new() { Timeout = TimeSpan.FromMinutes(5) };
     readonly Dictionary<string, string> _urls = Callers.ToDictionary(name => name, _ => $"http://{Ports.TakeAddress()}");
-    readonly Dictionary<string, Command> _processes = [];
+    readonly Dictionary<string, ChildProcess> _processes = [];
 
     public static string Source => Path.Combine(Build.RepositoryRoot, "tests", "ActorCluster.Packages.Tests", "Market");
 
@@ -23,7 +23,7 @@ public sealed class MarketCluster(Installation installed) : IAsyncLifetime
     public static IReadOnlyList<string> Callers => [.. Nodes, Client];
 
     /// <summary>The last lines that each process has logged.</summary>
-    public string Logs => string.Concat(_processes.Select(p => $"\n{p.Key} logged:\n{string.Join('\n', p.Value.Output.Split('\n').TakeLast(20))}"));
+    public string Logs => string.Concat(_processes.Select(p => $"\n{p.Key} logged:\n{string.Join('\n', p.Value.Lines.TakeLast(20))}"));
 
     public async Task InitializeAsync()
     {
@@ -83,21 +83,29 @@ public sealed class MarketCluster(Installation installed) : IAsyncLifetime
         File.Copy(Path.Combine(Build.RepositoryRoot, "Directory.Packages.props"), Path.Combine(_folder, "Directory.Packages.props"));
 
         // A local build writes the contract files, which a build server would report as missing.
-        await Command.RunAsync(_folder, "dotnet", "build", "-c", "Release", "-p:CI=false", $"-p:ActorClusterVersion={Build.Version}");
+        await installed.Sdk.RunAsync(_folder, "build", "-c", "Release", "-p:CI=false", $"-p:ActorClusterVersion={Build.Version}");
+        PrecompiledLibraries.Replace(_folder);
     }
 
     string AssemblyOf(string project) => Path.Combine(_folder, project, "bin", "Release", "net10.0", $"{project}.dll");
 
-    void Start(string name, string project, string dynamoDb, string[] arguments) => _processes[name] = Command.Start(
-        Path.Combine(_folder, project),
-        "env",
+    void Start(string name, string project, string dynamoDb, string[] arguments)
+    {
+        string[] commandLine =
         [
-            // The AWS SDK must not look for a region or credentials outside of this machine.
-            "AWS_EC2_METADATA_DISABLED=true", "AWS_REGION=us-east-1",
             "dotnet", AssemblyOf(project), $"--urls={_urls[name]}", "--Logging:LogLevel:Default=Warning",
             "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", $"--Market:DynamoDb=http://{dynamoDb}",
             $"--Market:Backup={installed.Folder("market-backup")}", .. _urls.Select(url => $"--Market:Web:{url.Key}={url.Value}"), .. arguments,
-        ]);
+        ];
+        _processes[name] = new ChildProcess(name, commandLine)
+        {
+            WorkingDirectory = Path.Combine(_folder, project),
+            Timeout = _http.Timeout,
+            // The AWS SDK must not look for a region or credentials outside of this machine.
+            Variables = { ["AWS_EC2_METADATA_DISABLED"] = "true", ["AWS_REGION"] = "us-east-1" },
+        };
+        _processes[name].Start();
+    }
 
     /// <summary>Waits until the nodes lead equally many partitions. Calls then cross the network, and no leader moves during a check.</summary>
     async Task WaitForBalanceAsync()

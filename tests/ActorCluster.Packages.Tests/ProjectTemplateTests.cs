@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
@@ -16,10 +17,15 @@ public sealed class ProjectTemplateTests(Installation installed, ITestOutputHelp
         await installed.NewAsync("actorcluster", "--name", Name, "--no-update-check");
         var folder = installed.Folder(Name);
 
-        Assert.Matches(@"Passed: +1,", await Command.RunAsync(folder, "dotnet", "test", "-p:TreatWarningsAsErrors=true"));
+        Assert.Matches(@"Passed: +1,", await installed.Sdk.RunAsync(folder, "test", "-p:TreatWarningsAsErrors=true", "-p:EnableNETAnalyzers=true"));
         var restored = await File.ReadAllTextAsync(Path.Combine(folder, $"{Name}.Tests", "obj", "project.assets.json"));
         Assert.Contains($"\"ActorCluster.Server/{Build.Version}\"", restored, StringComparison.Ordinal);
         Assert.DoesNotMatch("(?i)AWSSDK", restored);
+
+        // The publication below selects the assemblies to precompile, and compiles those of them that have no image yet.
+        var built = Path.Combine(folder, Name, "bin");
+        PrecompiledLibraries.Copy(built, installed.Folder($"{Name}/{Name}/obj/Release/net10.0/{RuntimeInformation.RuntimeIdentifier}/R2R"));
+        PrecompiledLibraries.Replace(built);
 
         using var http = new HttpClient { BaseAddress = new Uri($"http://{Ports.TakeAddress()}") };
         using (var app = Command.Start(folder, "dotnet", "run", "--no-build", "--project", Name, "--", $"--urls={http.BaseAddress}"))
@@ -28,9 +34,10 @@ public sealed class ProjectTemplateTests(Installation installed, ITestOutputHelp
             using var added = await http.PostAsync("/carts/alice/book?count=2", content: null);
             Assert.Equal("""{"book":2}""", await http.GetStringAsync("/carts/alice"));
             await UntilAsync(async () => (await http.GetAsync("/health/ready")).IsSuccessStatusCode);
+            Assert.True(Directory.Exists(Path.Combine(folder, Name, ".actorcluster", Name)));
         }
 
-        Assert.DoesNotContain("ACTOR068", await Command.RunAsync(folder, "dotnet", "publish", Name, "-o", "out"), StringComparison.Ordinal);
+        Assert.DoesNotContain("ACTOR068", await installed.Sdk.RunAsync(folder, "publish", Name, "-o", "out"), StringComparison.Ordinal);
         Assert.Contains($"""ENTRYPOINT ["dotnet", "{Name}.dll"]""", await File.ReadAllLinesAsync(Path.Combine(folder, "Dockerfile")));
         Assert.True(File.Exists(Path.Combine(folder, "out", $"{Name}.dll")));
         Assert.True(File.Exists(Path.Combine(folder, ".gitignore")));
