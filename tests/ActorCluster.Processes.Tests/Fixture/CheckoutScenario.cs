@@ -137,7 +137,7 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         }
     }
 
-    /// <summary>Causes a fault again until it has made handlers of both variants run again: one has got a first reply, and one was rejected.</summary>
+    /// <summary>Injects a fault until handlers of both variants have run again: one has got a first reply, and one was rejected.</summary>
     async Task HitEachRoleAsync(string name, Func<NodeProcess, Task> fault)
     {
         foreach (var role in Roles)
