@@ -10,6 +10,9 @@ public abstract class Check
     /// <summary>The timeout of a request or a wait, which is long enough for a busy machine.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>The shortest time after which a caller abandons an attempt: a node's second, less the resolution of its timer.</summary>
+    static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(0.95);
+
     protected static readonly string[] Nodes = ["n1", "n2", "n3"];
 
     /// <summary>Gets the number of concurrent runs. With a dozen identities, a node's calls reach grains on the other nodes.</summary>
@@ -43,11 +46,12 @@ public abstract class Check
     /// <summary>Asserts that a call fails with an error code and an outcome.</summary>
     protected static async Task<RequestFailedException> Fails(ErrorCode error, OutcomeKind outcome, Func<Task> call)
     {
+        var started = Stopwatch.GetTimestamp();
         var failure = await Assert.ThrowsAnyAsync<RequestFailedException>(call);
 
-        // An attempt that takes a second is retried, and the caller then cannot know that nothing has happened.
-        for (var i = 0; i < 5 && outcome == OutcomeKind.NotExecuted && failure.Message.Contains("an earlier attempt", StringComparison.Ordinal); i++)
-            failure = await Assert.ThrowsAnyAsync<RequestFailedException>(call);
+        // A rejection that follows an attempt without a response has an unknown outcome (G6). Only a call that took so long can have had one.
+        var wasRetried = failure.Message.EndsWith("an earlier attempt may have been executed", StringComparison.Ordinal);
+        if (wasRetried && Stopwatch.GetElapsedTime(started) >= AttemptTimeout) outcome = OutcomeKind.Unknown;
         Assert.True((error, outcome) == (failure.Error, failure.Outcome), $"Expected {error} and {outcome}, but got {failure}");
         return failure;
     }
