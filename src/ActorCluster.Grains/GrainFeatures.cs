@@ -122,7 +122,7 @@ sealed class GrainFeatures
         States = new GrainStateReader(node, kinds, hosts, locks, conversions);
         States.Serve();
 
-        var jsonCalls = new JsonCalls(kinds, client, system, node.Options.StrictJson);
+        var jsonCalls = new JsonCalls(kinds, client, system);
         NamedCalls = new NamedCalls(node, execution, kinds, hosts, Hosting.Attachments, jsonCalls);
         Deployment = new DeploymentMonitor(node, kinds, hosts, Hosting.Guests, DeadLetters.LocalSummary);
         _stops.Push(Deployment.StopAsync);

@@ -27,7 +27,7 @@ public sealed class SqlMirror : IDisposable
     readonly IDisposable? _ownedPlace;
     readonly DatabaseAddress _address;
     readonly ValueFormats _formats;
-    readonly ViewSettings _views;
+    readonly IndexSetting[] _indexes;
     readonly TimeSpan _pollInterval;
     readonly TimeSpan _maxLag;
     readonly ILogger _logger;
@@ -52,7 +52,7 @@ public sealed class SqlMirror : IDisposable
 
         (_pollInterval, _maxLag) = (options.PollInterval, options.MaxLag);
         _address = DatabaseAddress.Of(options);
-        _views = ViewSettings.Of(options);
+        _indexes = [.. options.Indexes.Select(IndexSetting.Parse)];
         _formats = new ValueFormats(options);
         _archive = new Archive(WithKey(place ?? Open(options.From), options.BackupKey));
         _ownedPlace = place is null ? _archive.Place as IDisposable : null;
@@ -216,7 +216,7 @@ public sealed class SqlMirror : IDisposable
             return false;
         }
 
-        var session = new MirrorSession(database, _archive, _formats, _views, _time, _logger);
+        var session = new MirrorSession(database, _archive, _formats, _indexes, _time, _logger);
         await session.OpenAsync(ct);
         _last = _last with { State = session.State, IsWaiting = false };
         try

@@ -21,12 +21,6 @@ public sealed class SqlMirrorOptions
     /// </summary>
     public NpgsqlDataSource? DataSource { get; set; }
 
-    /// <summary>
-    /// Gets or sets whether the views follow the application's classes, so that a column shows what the grain would say. The default is true.
-    /// If it is false, they show the stored values, as for a backup without schemas. A change converts the existing views.
-    /// </summary>
-    public bool TypedViews { get; set; } = true;
-
     /// <summary>Gets the indexes that the mirror maintains, such as <c>order=placed_at</c> or <c>order=customer,placed_at</c>.</summary>
     public IList<string> Indexes { get; } = [];
 

@@ -112,6 +112,19 @@ public sealed class ConfigurationInputTests : IDisposable
         Assert.Contains(ActorClusterSettings.Find(replacement)!.Variable, Assert.Single(problems), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("StrictJson", "--strict-json", "ACTORCLUSTER_STRICT_JSON")]
+    [InlineData("StrictLifecycle", "--strict-lifecycle", "ACTORCLUSTER_STRICT_LIFECYCLE")]
+    public async Task A_removed_switch_stops_the_start(string key, string flag, string variable)
+    {
+        Assert.Contains(key, Assert.Single(Read($$$"""{"ActorCluster":{"{{{key}}}":false}}""").Problems), StringComparison.Ordinal);
+        Assert.Contains(flag, await FailAsync([flag, "false"]), StringComparison.Ordinal);
+
+        var problems = new List<string>();
+        UnknownVariables.Check([variable], _ => "false", problems, warnings: []);
+        Assert.Contains(variable, Assert.Single(problems), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_setting_that_a_library_rejects_exits_with_2()
     {

@@ -28,10 +28,10 @@ public class IndexTests(TestServers servers)
     public async Task Every_column_can_have_an_index_that_queries_use(string engine, bool isTyped)
     {
         var database = await servers.CreateAsync(engine);
-        _archive.Schemas.Add(SchemaOf(initialZip: ""));
+        if (isTyped) _archive.Schemas.Add(SchemaOf(initialZip: ""));
         var empty = Enumerable.Range(0, 200).SelectMany(i => Rows("sale", $"old{i}", List("log", "{}", "{}")).Append(State("sale", $"old{i}", "{}")));
         await _archive.AddAsync([State("sale", Key, Sale), .. Rows("sale", Key, List("log", [Sale, .. Enumerable.Repeat("{}", 200)])), .. empty]);
-        await database.CopyAsync(_archive.Folder, options => options.TypedViews = isTyped);
+        await database.CopyAsync(_archive.Folder);
         string[] columns = [.. await database.QueryAsync("SELECT view_name || '=' || name FROM mirror_columns"), "sale=changed_at"];
 
         var log = await database.CopyAsync(_archive.Folder, Configure);
@@ -52,7 +52,6 @@ public class IndexTests(TestServers servers)
 
         void Configure(SqlMirrorOptions options)
         {
-            options.TypedViews = isTyped;
             foreach (var index in columns.Append("sale=zap").Append("sale=price,at")) options.Indexes.Add(index);
         }
 

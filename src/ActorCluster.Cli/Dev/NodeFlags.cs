@@ -20,7 +20,7 @@ static class NodeFlags
         "LeaveTimeout", "LeaderBalanceAfter", "SplitMegabytes", "SplitRequestsPerSecond", "MergeMegabytes", "MergeAfter",
         "SnapshotMegabytesPerSecond", "PlacementInterval", "GracePeriod", "Removal", "Tick", "HeartbeatTicks", "ElectionTicksMin", "LeaseReads",
         "MaxClockDriftPercent", "LeaderPriority", "ProbeInterval", "ProbeMisses", "GossipInterval", "Quarantine", "Metrics", "RequestTimeout",
-        "GrainIdle", "MaxActivations", "BackgroundTimeout", "OriginalExceptions", "StrictJson", "StrictLifecycle", "AllowRepeatedCalls",
+        "GrainIdle", "MaxActivations", "BackgroundTimeout", "OriginalExceptions", "AllowRepeatedCalls",
         "DeadLetterAfter", "DeploymentWait", "DeadLetterMegabytes", "BacklogMegabytes", "ShutdownTimeout", "OnStop",
         "StopDelay", "ExitAfterLeave", "BackupTo", "BackupKey", "BackupInterval", "BackupRetention", "BackupTokens", "StrictWorkflows",
     ];

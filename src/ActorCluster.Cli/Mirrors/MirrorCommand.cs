@@ -29,11 +29,6 @@ sealed class MirrorCommand
         HelpName = "TIME",
     };
     readonly Option<string[]> _kinds = new("--kind") { Description = "mirror only this kind; can be repeated", HelpName = "KIND" };
-    readonly Option<bool> _typed = new("--typed-views")
-    {
-        Description = "derive the views from the application's classes; --typed-views=false shows the stored values instead",
-        DefaultValueFactory = _ => true,
-    };
     readonly Option<string[]> _indexes = new("--index")
     {
         Description = "index a column of a view, or several that commas separate; can be repeated",
@@ -58,7 +53,7 @@ sealed class MirrorCommand
         (_ctl, _time, _places) = (ctl, time, new BackupPlaces(ctl));
         Root = new Command("mirror", "copies the grains of a continuous backup into SQLite or PostgreSQL, and follows it until Ctrl+C")
         {
-            _place, _places.Key, _to, _at, _typed, _indexes, _kinds, _payloads, _descriptors, _types, _http,
+            _place, _places.Key, _to, _at, _indexes, _kinds, _payloads, _descriptors, _types, _http,
         };
         Root.SetAction(RunAsync);
     }
@@ -127,7 +122,7 @@ sealed class MirrorCommand
 
     async Task<SqlMirrorOptions> OptionsOfAsync(ParseResult parsed, string database, CancellationToken ct)
     {
-        var options = new SqlMirrorOptions { To = database, WorkflowPayloads = parsed.GetValue(_payloads), TypedViews = parsed.GetValue(_typed) };
+        var options = new SqlMirrorOptions { To = database, WorkflowPayloads = parsed.GetValue(_payloads) };
         foreach (var index in parsed.GetValue(_indexes) ?? []) options.Indexes.Add(index);
         foreach (var kind in parsed.GetValue(_kinds) ?? []) options.Kinds.Add(kind);
         foreach (var type in parsed.GetValue(_types) ?? [])

@@ -67,7 +67,7 @@ sealed class Deactivation
     async Task CleanUpAsync()
     {
         await Task.WhenAll(_handlers).WaitAsync(Services.Options.HandlerGrace, Services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var isSkipped = Services.Options.StrictLifecycle && Grain.Methods.Activate is not null && !Grain.HasBegunActivation;
+        var isSkipped = Grain.Methods.Activate is not null && !Grain.HasBegunActivation;
         if (!isSkipped && Grain.Methods.Deactivate is { } hook)
             await RunHookAsync(hook.Timeout ?? Services.Options.ActivationTimeout).ConfigureAwait(false);
         if (Grain.Lease is { } lease) await lease.DisposeAsync().ConfigureAwait(false);

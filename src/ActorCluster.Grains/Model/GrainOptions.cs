@@ -69,18 +69,6 @@ public sealed record GrainOptions
     public bool OriginalExceptions { get; init; }
 
     /// <summary>
-    /// Gets whether JSON from HTTP, gRPC or actorctl is rejected if it lacks a constructor parameter of a non-nullable value type that has no
-    /// default, or such a property without an initializer. With false, the missing value is zero, as in System.Text.Json.
-    /// </summary>
-    public bool StrictJson { get; init; } = true;
-
-    /// <summary>
-    /// Gets whether <c>OnDeactivateAsync</c> is skipped if the activation ends before the grain's own <c>OnActivateAsync</c> has started, as when
-    /// its node loses the leadership. With false, it always runs.
-    /// </summary>
-    public bool StrictLifecycle { get; init; } = true;
-
-    /// <summary>
     /// Gets whether all calls that the handlers of this node make count as <c>[Repeatable]</c>, so that they can take effect twice.
     /// <see cref="GrainKindOptions.AllowRepeatedCalls"/> takes precedence.
     /// </summary>

@@ -8,6 +8,9 @@ static class UnknownVariables
     /// <summary>The variables of actorctl and the simulator, which a node may inherit from a shell.</summary>
     static readonly string[] OfTools = ["PROFILE", "VIA", "LEASE", "LOCK_TOKEN"];
 
+    /// <summary>A node that ignored these would start with a behavior that its operator has turned off.</summary>
+    static readonly string[] Removed = ["STRICT_JSON", "STRICT_LIFECYCLE"];
+
     /// <summary>Reports a probable misspelling of a setting as a problem. Any other name may be the operator's own, so it is a warning.</summary>
     public static void Check(IEnumerable<string> names, Func<string, string?> environment, List<string> problems, List<string> warnings)
     {
@@ -17,7 +20,8 @@ static class UnknownVariables
             // A second underscore addresses the configuration section, which has its own check.
             if (rest.StartsWith('_') || environment(name)?.Trim() is not { Length: > 0 } value || IsRead(name, environment)) continue;
             if (IsOfTool(rest, value) || IsServiceLink(rest)) continue;
-            if (SettingNames.Suggest(rest) is { } meant) problems.Add($"The variable {name} is not a setting; did you mean {meant.Variable}?");
+            if (Removed.Contains(rest, StringComparer.OrdinalIgnoreCase)) problems.Add($"The variable {name} is not a setting anymore; remove it.");
+            else if (SettingNames.Suggest(rest) is { } meant) problems.Add($"The variable {name} is not a setting; did you mean {meant.Variable}?");
             else warnings.Add($"The variable {name} is not a setting and is ignored.");
         }
     }

@@ -537,20 +537,6 @@ public sealed class ActorClusterOptions
         set => Grains = Grains with { OriginalExceptions = value };
     }
 
-    /// <inheritdoc cref="GrainOptions.StrictJson"/>
-    public bool StrictJson
-    {
-        get => Grains.StrictJson;
-        set => Grains = Grains with { StrictJson = value };
-    }
-
-    /// <inheritdoc cref="GrainOptions.StrictLifecycle"/>
-    public bool StrictLifecycle
-    {
-        get => Grains.StrictLifecycle;
-        set => Grains = Grains with { StrictLifecycle = value };
-    }
-
     /// <inheritdoc cref="GrainOptions.AllowRepeatedCalls"/>
     public bool AllowRepeatedCalls
     {

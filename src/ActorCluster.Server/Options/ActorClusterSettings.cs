@@ -320,10 +320,6 @@ public static class ActorClusterSettings
             o => o.BackgroundTimeout, (o, v) => o.BackgroundTimeout = v),
         Flag("OriginalExceptions", "--original-exceptions", Defaults.OriginalExceptions,
             "whether this node's grain calls throw framework exceptions and cancellation as themselves", (o, v) => o.OriginalExceptions = v),
-        Flag("StrictJson", "--strict-json", Defaults.StrictJson,
-            "reject JSON input that lacks a required value, instead of using zero, false or null", (o, v) => o.StrictJson = v),
-        Flag("StrictLifecycle", "--strict-lifecycle", Defaults.StrictLifecycle,
-            "skip a grain's OnDeactivateAsync if its OnActivateAsync has never started", (o, v) => o.StrictLifecycle = v),
         Flag("AllowRepeatedCalls", "--allow-repeated-calls", Defaults.AllowRepeatedCalls,
             "let a handler that runs again with other values repeat its calls, instead of failing", (o, v) => o.AllowRepeatedCalls = v),
         Duration(

@@ -16,7 +16,7 @@ namespace ActorCluster.Sql.Following;
 /// The only writer of a database, for as long as its connection lasts. After a failure, only <see cref="TryRecordAsync"/> may be called.
 /// Invariant: outside a transaction, the tables hold exactly the point that mirror_state names.
 /// </summary>
-sealed class MirrorSession(Database database, Archive archive, ValueFormats formats, ViewSettings views, TimeProvider time, ILogger logger)
+sealed class MirrorSession(Database database, Archive archive, ValueFormats formats, IndexSetting[] indexes, TimeProvider time, ILogger logger)
 {
     static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
@@ -26,9 +26,9 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     readonly PointFinder _points = new(archive, time);
     readonly HashSet<(string Kind, string Note)> _loggedNotes = [];
     readonly HashSet<(string Index, string Reason)> _loggedIndexes = [];
-    readonly ViewIndexes _indexes = new(database, views);
+    readonly ViewIndexes _indexes = new(database, indexes);
     readonly ViewWriter _views = new(database);
-    Catalog _catalog = new(database, views.IsTyped);
+    Catalog _catalog = new(database);
     bool _hasCurrentIndexes;
 
     /// <summary>When this session last wrote rejected rows in vain, or null.</summary>
@@ -169,7 +169,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
                     throw new BackupException(damage.Problem, e);
                 whyAll = e.Message;
                 await database.RollBackAsync(ct);
-                _catalog = new Catalog(database, views.IsTyped);
+                _catalog = new Catalog(database);
                 await _catalog.LoadAsync(ct);
             }
         }

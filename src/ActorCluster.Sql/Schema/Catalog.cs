@@ -8,8 +8,7 @@ namespace ActorCluster.Sql.Schema;
 
 /// <summary>Creates the tables of kinds, and stores the names and columns of views. It is invalid after a transaction has failed.</summary>
 /// <param name="database">The database.</param>
-/// <param name="isTyped">Whether the views follow the schemas.</param>
-sealed class Catalog(Database database, bool isTyped)
+sealed class Catalog(Database database)
 {
     /// <summary>A grain can derive the names of its collections from data, so a kind can have any number of them.</summary>
     const int MaxCollectionViews = 50;
@@ -75,7 +74,7 @@ sealed class Catalog(Database database, bool isTyped)
             }
         }
 
-        if (!isTyped || schema is { State: null, Collections.Count: 0 }) return;
+        if (schema is { State: null, Collections.Count: 0 }) return;
         var kind = Of(name);
         await EnsureTableAsync(kind, isEntries: schema.Collections.Count > 0, ct);
         foreach (var values in schema.Collections) ViewOf(kind, StorableText.Of(values.Collection));
@@ -164,7 +163,7 @@ sealed class Catalog(Database database, bool isTyped)
 
     void Describe(MirroredKind kind, View view)
     {
-        if (isTyped && _schemas.TryGetValue(kind.Kind, out var schema)) view.Declare(schema);
+        if (_schemas.TryGetValue(kind.Kind, out var schema)) view.Declare(schema);
     }
 
     async Task<List<ViewColumn>> SaveColumnsAsync(MirroredKind kind, View view, CancellationToken ct)

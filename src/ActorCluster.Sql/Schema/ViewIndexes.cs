@@ -7,7 +7,7 @@ namespace ActorCluster.Sql.Schema;
 /// Indexes the columns of views. The mirror owns these indexes, because a deployment can change the expression of a column, which would leave a
 /// user's own index unused. The name of each is the hash of its definition.
 /// </summary>
-sealed class ViewIndexes(Database database, ViewSettings settings)
+sealed class ViewIndexes(Database database, IndexSetting[] indexes)
 {
     public const string Prefix = "mirror_index_";
 
@@ -31,7 +31,7 @@ sealed class ViewIndexes(Database database, ViewSettings settings)
         // The primary key has the identities without hyphens.
         var keys = views.Values.Where(found => found.View.Schema is { HasGuidKey: true })
             .Select(found => new IndexSetting(found.View.Name, [ValueSource.Identity]));
-        foreach (var index in keys.Concat(settings.Indexes))
+        foreach (var index in keys.Concat(indexes))
         {
             var (table, view) = views.GetValueOrDefault(index.View);
             if (WhyImpossible(view, index) is { } reason)

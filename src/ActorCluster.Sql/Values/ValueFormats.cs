@@ -45,8 +45,8 @@ sealed class ValueFormats
             new SortedDictionary<string, string>(options.ProtobufTypes, StringComparer.Ordinal),
             FilesOf(options.ProtobufFiles).Select(file => file.SerializedData.ToBase64()).Order(StringComparer.Ordinal),
 
-            // No database of format 2 has either text, so a full load converts it. Typed views need the notes of all rows.
-            options.TypedViews ? "TypedViews" : "StoredViews",
+            // A database whose views show stored values lacks this text, so a full load converts it. Releases up to 0.8.0 have written those.
+            "TypedViews",
         ]);
         Fingerprint = Convert.ToHexStringLower(SHA256.HashData(settings));
     }

@@ -55,9 +55,7 @@ sealed class WorkflowHost
 
         Options = options.Value.Checked();
         Services = services;
-        var node = services.GetService<IOptions<ActorClusterOptions>>()?.Value;
-        StrictJson = node?.StrictJson ?? true;
-        IsStrict = node?.StrictWorkflows ?? true;
+        IsStrict = services.GetService<IOptions<ActorClusterOptions>>()?.Value.StrictWorkflows ?? true;
         Runners = new Slots(Options.MaxRunners);
         Memory = new RunnerMemory(Options.MaxRunnerBytes);
         Steps = new Slots(Options.MaxSteps);
@@ -69,8 +67,6 @@ sealed class WorkflowHost
     public static IServiceProvider NoServices { get; } = new ServiceCollection().BuildServiceProvider();
 
     public WorkflowOptions Options { get; }
-
-    public bool StrictJson { get; }
 
     /// <inheritdoc cref="ActorClusterOptions.StrictWorkflows"/>
     public bool IsStrict { get; }

@@ -8,13 +8,11 @@ sealed class Decision
 {
     readonly Execution _execution;
     readonly long _nowMs;
-    readonly bool _isJsonStrict;
     readonly List<Entry> _entries = [];
     int _bytes;
 
     public Decision(Execution execution, WorkflowGrain grain)
     {
-        _isJsonStrict = grain.Host.StrictJson;
         _execution = execution;
         _nowMs = grain.NowMs;
         if (execution.Ending is not null)
@@ -117,7 +115,7 @@ sealed class Decision
         if (signal.IsSerialized) return entry;
         try
         {
-            entry.Value = Payload.Of(type).Normalize(signal.Value, "signal", _isJsonStrict);
+            entry.Value = Payload.Of(type).Normalize(signal.Value, "signal");
         }
         catch (Exception e) when (!MemoryShortage.Caused(e))
         {

@@ -110,7 +110,7 @@ sealed class InstanceRequests(WorkflowGrain grain)
     Empty Start(StartWorkflow start, StartWithOptions options, WorkflowType type, bool isSerialized)
     {
         var input = Rejections.Valid("input", () => WorkflowLimits.CheckedValue(start.Input, "input"));
-        if (!isSerialized) input = Rejections.Valid("input", () => type.Input.Normalize(input, "input", grain.Host.StrictJson));
+        if (!isSerialized) input = Rejections.Valid("input", () => type.Input.Normalize(input, "input"));
         var hash = HashOf(input, options.BusinessKey);
         if (options.ReusesId && State.HasEnded) grain.Lifecycle.Reset();
         if (hash == State.InputHash || IsReordered(input, options.BusinessKey, type.Input.Declared)) return new Empty();

@@ -28,13 +28,13 @@ abstract class Payload
     public string WriteResult(object? value) => WorkflowLimits.CheckedValue(JsonEscapes.Unescape(Serialize(value)), "result");
 
     /// <summary>Verifies JSON that a user has written, and returns it as <see cref="WriteValue"/> would.</summary>
-    public string Normalize(string json, string what, bool isStrict = true) => WriteValue(Parse(json, isStrict), what);
+    public string Normalize(string json, string what) => WriteValue(Parse(json), what);
 
     public abstract object? Read(string json);
 
     protected abstract string Serialize(object? value);
 
-    protected abstract object? Parse(string json, bool isStrict);
+    protected abstract object? Parse(string json);
 
     static Payload Create(Type type) => type.IsAssignableTo(typeof(IMessage)) && Activator.CreateInstance(type) is IMessage message
         ? new OfProtobuf(message.Descriptor)
@@ -50,7 +50,7 @@ abstract class Payload
 
         protected override string Serialize(object? value) => _format.Write((T)value!).ToStringUtf8();
 
-        protected override object? Parse(string json, bool isStrict) => GrainFormat.ParseJson<T>(json, isStrict);
+        protected override object? Parse(string json) => GrainFormat.ParseJson<T>(json);
     }
 
     /// <summary>JSON names the fields, so an unknown one is an error: it may be a field that was renamed.</summary>
@@ -64,6 +64,6 @@ abstract class Payload
 
         protected override string Serialize(object? value) => value is IMessage message ? JsonFormatter.Default.Format(message) : Null;
 
-        protected override object? Parse(string json, bool isStrict) => Read(json.Trim());
+        protected override object? Parse(string json) => Read(json.Trim());
     }
 }

@@ -150,7 +150,6 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
                 ["ActorCluster:DataDirectory"] = ActorClusterOptions.InMemory,
                 ["ActorCluster:Partitions"] = "1",
                 ["ActorCluster:RequestTimeout"] = "00:00:30",
-                ["ActorCluster:StrictJson"] = "true",
             });
             builder.Logging.ClearProviders();
             builder.Services.AddSingleton<IIncomingGrainFilter>(this);

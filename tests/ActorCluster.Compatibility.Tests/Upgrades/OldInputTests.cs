@@ -4,36 +4,33 @@ using ActorCluster.Workflows;
 
 namespace ActorCluster.Tests.Upgrades;
 
-/// <summary>A caller may send JSON without a constructor parameter that a later version of the application has added.</summary>
+/// <summary>A node rejects JSON without a constructor parameter that a later version of the application has added.</summary>
 public sealed class OldInputTests
 {
     const string Partial = """{"Sku":"book","Count":2}""";
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task JSON_can_lack_a_constructor_parameter_unless_the_node_is_strict(bool isStrict)
+    [Fact]
+    public async Task JSON_that_lacks_a_constructor_parameter_is_rejected()
     {
         var address = Ports.TakeAddress();
         await using var app = TestApplication.Of(
             services => services.AddGrain<GiftDeskGrain>().AddWorkflow<GiftWorkflow>(),
-            node => (node.Http, node.StrictJson) = (address, isStrict));
+            node => node.Http = address);
         await app.StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri($"http://{address}"), Timeout = WaitTimeout };
 
-        await PostAsync("grains/giftdesk/a/Place", Partial, "book 2 False");
-        await PostAsync("grains/giftdesk/a/PlaceAll", $$"""{"orders":[{{Partial}}],"days":1}""", "book 2 False");
-        await PostAsync("workflows/gift/a/start", Partial, "");
+        await PostAsync("grains/giftdesk/a/Place", Partial);
+        await PostAsync("grains/giftdesk/a/PlaceAll", $$"""{"orders":[{{Partial}}],"days":1}""");
+        await PostAsync("workflows/gift/a/start", Partial);
         await http.CallAsync("POST /v1/grains/giftdesk/a/Wrap", "{}").ReturnsAsync(400, "Size");
 
         var workflow = app.Grains.Workflow<GiftWorkflow>("b");
         await workflow.StartAsync(new GiftOrder("card", 1, IsGift: true));
         await http.CallAsync("POST /v1/workflows/gift/b/signal/GiftOrder", Partial).ReturnsAsync(200);
-        if (isStrict) await workflow.SignalAsync(new GiftOrder("pen", 1, IsGift: true));
-        Assert.Equal(isStrict ? "pen 1 True" : "book 2 False", await workflow.GetResultAsync(Soon));
+        await workflow.SignalAsync(new GiftOrder("pen", 1, IsGift: true));
+        Assert.Equal("pen 1 True", await workflow.GetResultAsync(Soon));
 
-        Task PostAsync(string path, string json, string reply) =>
-            http.CallAsync($"POST /v1/{path}", json).ReturnsAsync(isStrict ? 400 : 200, isStrict ? "IsGift is missing" : reply);
+        Task PostAsync(string path, string json) => http.CallAsync($"POST /v1/{path}", json).ReturnsAsync(400, "IsGift is missing");
     }
 }
 

@@ -22,34 +22,13 @@ public sealed class LifecycleHookTests : RuleTest
     });
 
     [Fact]
-    public void Without_StrictLifecycle_it_runs_the_second()
+    public void A_hook_that_has_thrown_is_cleaned_up() => Run(AddMember(fails: true), async () =>
     {
-        BeLenient();
-        Run(AddMember(fails: false), async () =>
-        {
-            await EndAnActivationBeforeItsFirstTurnAsync();
+        await Assert.ThrowsAnyAsync<Protocol.RequestFailedException>(Ann.Join);
+        await Delay(100);
 
-            Assert.DoesNotContain("activate", _instances[^1]);
-            Assert.Single(_instances[^1]);
-        });
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_hook_that_has_thrown_is_cleaned_up(bool isStrict)
-    {
-        if (!isStrict) BeLenient();
-        Run(AddMember(fails: true), async () =>
-        {
-            await Assert.ThrowsAnyAsync<Protocol.RequestFailedException>(Ann.Join);
-            await Delay(100);
-
-            Assert.Equal(["activate", "Failed"], _instances[^1]);
-        });
-    }
-
-    void BeLenient() => Options = Options with { Grains = Options.Grains with { StrictLifecycle = false } };
+        Assert.Equal(["activate", "Failed"], _instances[^1]);
+    });
 
     /// <summary>An event for a deleted grain gets an activation without a first turn, as a lost leadership does by chance.</summary>
     async Task EndAnActivationBeforeItsFirstTurnAsync()

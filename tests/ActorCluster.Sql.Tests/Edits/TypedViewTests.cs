@@ -23,12 +23,8 @@ public class TypedViewTests(TestServers servers)
 
         foreach (var database in await servers.CreateEachAsync())
         {
-            string[] command = ["mirror", cluster.Archive, "--to", database.To, "--at", "0s ago"];
-            foreach (var (options, joined) in new (string[], string)[] { ([], "3"), (["--typed-views=false"], "0"), (["--typed-views"], "3") })
-            {
-                await Commands.SucceedsAsync([.. command, .. options]);
-                await database.ExpectAsync(Sponsored, joined);
-            }
+            await Commands.SucceedsAsync(["mirror", cluster.Archive, "--to", database.To, "--at", "0s ago"]);
+            await database.ExpectAsync(Sponsored, "3");
         }
     }
 
@@ -59,25 +55,19 @@ public class TypedViewTests(TestServers servers)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_views_follow_the_classes_unless_the_option_is_false(bool hasApplicationNodes)
+    public async Task The_views_follow_the_classes(bool hasApplicationNodes)
     {
         await using var cluster = await StartAsync(hasApplicationNodes, grains: 3);
         var databases = await servers.CreateEachAsync();
         foreach (var database in databases)
         {
-            await database.CopyAsync(cluster.Archive, options => options.TypedViews = false);
-            await database.QueryAsync("CREATE VIEW report AS SELECT identity, points, tier, zip_number FROM member");
+            await database.CopyAsync(cluster.Archive);
+            await database.QueryAsync("CREATE VIEW report AS SELECT identity, points, tier, zip FROM member");
         }
 
         await cluster.DeployAsync(kinds => kinds.Add<EditedGrain<MemberV2>>("member"));
         await cluster.Grain("member", 3).Write(1);
         await cluster.BackedUpAsync();
-        foreach (var database in databases)
-        {
-            await database.CopyAsync(cluster.Archive, options => options.TypedViews = false);
-            await database.ExpectAsync($"SELECT ({Sponsored}), sum(points), count(currency) FROM member", "0|300|1");
-        }
-
         var added = await servers.CreateEachAsync();
         foreach (var database in databases.Concat(added))
         {
@@ -91,7 +81,7 @@ public class TypedViewTests(TestServers servers)
             if (!database.IsSqlite) await database.ExpectAsync("SELECT DISTINCT \"left\"::text FROM member", "-infinity");
         }
 
-        foreach (var database in databases) await database.ExpectAsync("SELECT sum(points), max(zip_number) FROM report", "301|10112");
+        foreach (var database in databases) await database.ExpectAsync("SELECT sum(points), max(zip) FROM report", "301|10112");
         await added[0].ExpectAsync(
             "SELECT group_concat(name, ' ') FROM pragma_table_info('member')",
             "identity changed_at state_version sponsor tier left zip is_blocked currency token friend wealth_number wealth_text roles points "

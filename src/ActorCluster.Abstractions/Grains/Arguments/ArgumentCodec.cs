@@ -14,11 +14,10 @@ interface IHandWrittenArguments
     MethodContract Method { get; }
 
     /// <summary>Returns the message as filters see it, and the bytes of the call.</summary>
-    /// <param name="json">The arguments.</param>
-    /// <param name="isStrict">Whether an argument must have its <see cref="Serialization.RequiredValues"/>.</param>
+    /// <param name="json">The arguments, each of which must have its <see cref="Serialization.RequiredValues"/>.</param>
     /// <exception cref="JsonException">The text is not JSON.</exception>
     /// <exception cref="InvalidDataException">The JSON does not match the method's parameters.</exception>
-    (object? Message, ByteString Bytes) ReadHandWritten(ByteString json, bool isStrict);
+    (object? Message, ByteString Bytes) ReadHandWritten(ByteString json);
 }
 
 /// <summary>Writes the arguments of an interface method, and reads those that any version of the interface wrote.</summary>
@@ -55,7 +54,7 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
         return (isSameVersion ? Deserialize(_format.Read, arguments) : Bind(arguments, signature), signature is { ExpectsValue: false });
     }
 
-    public (object? Message, ByteString Bytes) ReadHandWritten(ByteString json, bool isStrict)
+    public (object? Message, ByteString Bytes) ReadHandWritten(ByteString json)
     {
         // Whitespace that the user wrote must not be read as a signature, or hide the real one.
         if (json.Span.IndexOf("\t\r"u8) >= 0) json = ByteString.CopyFrom(json.Span.TrimEnd(" \t\n\r"u8));
@@ -65,7 +64,7 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
         {
             var arguments = ArgumentBinder.Bind(method, root, isHandWritten: true);
             var message = Create(arguments, json);
-            if (isStrict) arguments.CheckComplete();
+            arguments.CheckComplete();
             // An idempotency key requires equal bytes on each attempt, and the replies that release 0.2.0 has stored hash the unchanged body.
             return (message, IsValidUnchanged(root) ? Sign(json, message) : Write(message));
         }

@@ -17,8 +17,7 @@ namespace ActorCluster.Grains.Hosting;
 /// <param name="kinds">The kinds that this node hosts.</param>
 /// <param name="grains">The client that executes the calls.</param>
 /// <param name="system">The node's actor system.</param>
-/// <param name="isStrict">The setting <see cref="GrainOptions.StrictJson"/>.</param>
-sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system, bool isStrict)
+sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system)
 {
     readonly ConcurrentDictionary<string, JsonMethod[]> _methods = new(StringComparer.Ordinal);
     byte[]? _description;
@@ -117,7 +116,7 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system,
 
     JsonMethod[] MethodsOf(string kind) => _methods.GetOrAdd(kind, static (kind, calls) => calls.CreateMethods(kind), this);
 
-    JsonMethod[] CreateMethods(string kind) => [.. kinds.MethodsOf(kind).Select(method => new JsonMethod(method, kinds.Types, isStrict))];
+    JsonMethod[] CreateMethods(string kind) => [.. kinds.MethodsOf(kind).Select(method => new JsonMethod(method, kinds.Types))];
 
     /// <summary>Returns the separately implemented methods of base interfaces that a name selects instead of their redeclaration.</summary>
     JsonMethod[] MatchHidden(string kind, NamedMethod visible, string name)
@@ -126,7 +125,7 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system,
         if (!name.Contains('.') && !name.StartsWith('/')) return [];
         var hidden =
             from method in kinds.PrototypeOf(kind).Methods.Hidden.OfBases
-            select new JsonMethod(new NamedMethod(method.Key, method.Value.Shape!, method.Value.IsReadOnly), kinds.Types, isStrict);
+            select new JsonMethod(new NamedMethod(method.Key, method.Value.Shape!, method.Value.IsReadOnly), kinds.Types);
         return Match([.. hidden], name);
     }
 

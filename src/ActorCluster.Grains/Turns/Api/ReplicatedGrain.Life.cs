@@ -59,8 +59,8 @@ public abstract partial class ReplicatedGrain
 
     /// <summary>
     /// Runs after the activation has ended. The state can be read, but changes to it are discarded. The next activation may already be running, on
-    /// this node or another one. This method is not called if the node is lost. With <see cref="Actors.GrainOptions.StrictLifecycle"/>, it is
-    /// also skipped if the activation ends before an override of <see cref="OnActivateAsync"/> has started.
+    /// this node or another one. This method is not called if the node is lost, or if the activation ends before an override of
+    /// <see cref="OnActivateAsync"/> has started.
     /// </summary>
     /// <param name="reason">The reason why the activation ended.</param>
     /// <param name="ct">A token that is canceled when the node stops waiting for this method.</param>

@@ -47,11 +47,11 @@ static class EventHandlers
     {
         public MethodContract Method { get; } = new(typeof(ISubscriber<>).MakeGenericType(type.Type), nameof(ISubscriber<>.OnEvent));
 
-        public (object? Message, ByteString Bytes) ReadHandWritten(ByteString json, bool isStrict)
+        public (object? Message, ByteString Bytes) ReadHandWritten(ByteString json)
         {
             try
             {
-                if (isStrict) type.CheckComplete(json);
+                type.CheckComplete(json);
                 return (type.Read(json), json);
             }
             catch (Exception e) when (e is InvalidOperationException or NotSupportedException or ArgumentException or NotDeployedException)

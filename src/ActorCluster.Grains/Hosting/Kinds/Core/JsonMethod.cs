@@ -14,8 +14,7 @@ namespace ActorCluster.Grains.Hosting;
 /// </summary>
 /// <param name="method">The method.</param>
 /// <param name="types">The message types that an <c>Any</c> may contain.</param>
-/// <param name="isStrict">The setting <c>StrictJson</c>.</param>
-sealed class JsonMethod(NamedMethod method, TypeRegistry types, bool isStrict)
+sealed class JsonMethod(NamedMethod method, TypeRegistry types)
 {
     static readonly JsonSchemaExporterOptions ReferencesAsStrings = new()
     {
@@ -38,7 +37,7 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types, bool isStrict)
     /// <exception cref="JsonException">The input is not valid JSON.</exception>
     public (object? Message, ByteString Bytes) Read(ByteString json)
     {
-        if (method.Shape.Arguments is { } arguments) return arguments.ReadHandWritten(json, isStrict);
+        if (method.Shape.Arguments is { } arguments) return arguments.ReadHandWritten(json);
         try
         {
             var descriptor = MethodShape.DescriptorOf(method.Shape.Message)!;
