@@ -1,7 +1,6 @@
 using System.Net;
 using ActorCluster.Links.Access;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Net.Http.Headers;
 
 namespace ActorCluster.Links;
 
@@ -11,19 +10,18 @@ static class Introduction
     const string Address = "actorcluster-address";
     const string SystemId = "actorcluster-system";
 
-    /// <summary>Adds this process's identity to the headers of a request to an address.</summary>
-    public static void Sign(this NodeLinks links, HttpRequestMessage request, string address)
+    /// <summary>Adds this process's identity to the headers of a request.</summary>
+    public static void Sign(this NodeLinks links, HttpRequestMessage request)
     {
         request.Headers.TryAddWithoutValidation(Address, links.Greeting.Address);
         request.Headers.TryAddWithoutValidation(SystemId, links.Greeting.SystemId);
-        if (links.SecretFor(address) is { } secret) request.Headers.TryAddWithoutValidation(HeaderNames.Authorization, Credential.HeaderOf(secret));
     }
 
     /// <summary>Returns the reason why a request's sender is not accepted as a node, or null.</summary>
     public static string? RefusalOf(this NodeLinks links, HttpContext request)
     {
         var headers = request.Request.Headers;
-        var peer = PeerOf(request, headers[Address].ToString(), headers[SystemId].ToString(), Credential.OfHeader(headers.Authorization));
+        var peer = PeerOf(request, headers[Address].ToString(), headers[SystemId].ToString(), credential: default);
         return peer.IsNode ? links.Refusal(peer) : "it is not a node";
     }
 

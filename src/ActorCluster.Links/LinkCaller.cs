@@ -22,7 +22,6 @@ sealed class LinkCaller(LinkOptions options, Func<LinkGreeting> greeting, TimePr
         {
             var own = new LinkGreeting(greeting()) { IsReversed = isReversed };
             if (own.Address.Length > 0) own.Channel = channel;
-            if (options.SecretFor?.Invoke(address) is { } secret) own.Token = secret;
             if (options.IsDirect && await DirectDialer.TryConnectAsync(address, own, options, either.Token).ConfigureAwait(false) is { } direct)
                 return direct;
             connection = LinkConnection.OverGrpc(Channel(address), ofClient: own.Address.Length == 0);

@@ -59,9 +59,6 @@ sealed record LinkOptions
     /// <summary>Returns whether an address without TLS may be called in plain text. Set it also if <see cref="Tls"/> can return null.</summary>
     internal Func<string, bool>? AllowsPlain { get; init; }
 
-    /// <summary>Returns the cluster's secret if the member at an address needs to see it.</summary>
-    internal Func<string, string?>? SecretFor { get; init; }
-
     /// <summary>Maps a node's advertised address to the address to connect to. Null uses the advertised address.</summary>
     public Func<string, string>? Via { get; init; }
 

@@ -20,7 +20,7 @@ sealed class NodeLinks : IPingedNodes, IAsyncDisposable
     readonly CancellationTokenSource _closing = new();
     readonly ITimer _idle;
     int _reviews;
-    LinkGreeting _greeting = new() { Capability = ProtocolLevels.Current };
+    LinkGreeting _greeting = new();
     LinkPeer _self = new("", "", null, null);
 
     public NodeLinks(LinkOptions options, TimeProvider time)
@@ -85,9 +85,6 @@ sealed class NodeLinks : IPingedNodes, IAsyncDisposable
     internal LinkGreeting Answer => new() { Address = _greeting.Address, SystemId = _greeting.SystemId };
 
     internal CancellationToken Closing => _closing.Token;
-
-    /// <inheritdoc cref="LinkOptions.SecretFor"/>
-    internal string? SecretFor(string address) => _options.SecretFor?.Invoke(address);
 
     /// <summary>Sets this process's handshake identity. Call it before sending the first message.</summary>
     /// <param name="address">The address at which other nodes reach this process, or empty for a client.</param>

@@ -379,7 +379,6 @@ public sealed partial class ClusterNode : IAsyncDisposable
         Tls = Access.PortTls?.ForCalls(_setup.Time),
         PeerName = Access.PortTls?.PeerName,
         AllowsPlain = Access.PortTls?.AllowsPlain,
-        SecretFor = _options.Storage ? Access.SecretFor : null,
         Questions = Memory.Questions,
         Responses = Memory.Responses,
         MaxWaitingBytes = Memory.WaitingOnLink,

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using ActorCluster.Access;
 using ActorCluster.Links;
-using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
@@ -88,8 +87,7 @@ sealed class EngineHost
 
         // An actor that the application spawns before the start then has a PID that other nodes can use.
         if (advertised.Port != 0) system.SetAddress(RemoteHost.InPid(advertised.Host), advertised.Port);
-        string? AuthorizationFor(string address) => access.SecretFor(address) is { } secret ? Credential.HeaderOf(secret) : null;
-        remote = remote.WithConnections(system, access.PortTls, _setup.Time, authorization: AuthorizationFor).WithConnectionFilter(access.Admits);
+        remote = remote.WithConnections(system, access.PortTls, _setup.Time).WithConnectionFilter(access.Admits);
         var types = new MessageTypes(remote, proto.Types, proto.Assemblies, _problems);
         proto.Files.ForEach(types.Add);
         system.Extensions.Register(types);

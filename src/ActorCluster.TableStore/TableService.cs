@@ -1,7 +1,6 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Tables;
@@ -126,8 +125,8 @@ sealed class TableService(KeyspaceState state, KeyspaceOptions options, Deadline
     {
         var part = machine.Part<TablePart>();
         var reply = part.Read(request, bytes => memory.TryAdd(bytes));
-        if (reply.Transaction is { } asked) (asked.ClockMs, asked.KeepsCommitTimes) = (part.ClockMs(machine.TimeMs), true);
-        if (reply.Catalog is { } catalog) catalog.AllowsOrderedForm = state.Members.Capability >= Capabilities.OrderedTables;
+        if (reply.Transaction is { } asked) asked.ClockMs = part.ClockMs(machine.TimeMs);
+        if (reply.Catalog is { } catalog) catalog.AllowsOrderedForm = true;
         return reply;
     }
 

@@ -1,7 +1,6 @@
 using ActorCluster.Cli.Tests.Inputs;
 using ActorCluster.Cli.Tests.Places;
 using ActorCluster.Client.Backups;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Sql;
 
@@ -145,17 +144,6 @@ public sealed class EncryptedBackupTests : IDisposable
             Assert.NotEqual(Archive.UnknownOwner, point.Manifest.ClusterId);
             await point.ForEachPieceAsync(static (_, _) => { }, progress: null, Soon);
         }
-    }
-
-    [Fact]
-    public async Task Nothing_is_written_until_all_nodes_are_upgraded()
-    {
-        await using var cluster = await StartAsync(
-            isContinuous: true, options => options.Membership = options.Membership with { Capability = Capabilities.Oldest });
-
-        await UntilAsync(() => cluster.Nodes[0].Members().Backup.Error.Contains("upgrade the remaining nodes", StringComparison.Ordinal));
-
-        Assert.Empty(Directory.GetFiles(Backup));
     }
 
     [Theory]

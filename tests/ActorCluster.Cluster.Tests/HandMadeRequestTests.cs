@@ -1,7 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Keyspace;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
@@ -93,13 +92,6 @@ public sealed class HandMadeRequestTests(HandMadeRequestTests.SingleNode node) :
         Assert.All(failures, failure => Assert.Contains("upgrade the client", failure?.Message, StringComparison.Ordinal));
         Assert.All(failures, failure => Assert.Equal(OutcomeKind.NotExecuted, failure!.Outcome));
         Assert.Empty((await node.Kv.ListAsync(new() { Prefix = "old" }, Soon)).Items);
-    }
-
-    [Fact]
-    public async Task A_greeting_names_the_capability_level_of_its_build()
-    {
-        await using var links = new NodeLinks(new LinkOptions(), TimeProvider.System);
-        Assert.Equal(Capabilities.Current, links.Greeting.Capability);
     }
 
     [Fact]

@@ -83,18 +83,6 @@ public class OutboxSenderTests
     }
 
     [Theory]
-    [InlineData(ErrorCode.GrainFailed, 1u)]
-    [InlineData(ErrorCode.Conflict, 0u)]
-    [InlineData(ErrorCode.SessionExpired, 0u)]
-    public void Only_a_failure_of_the_handler_makes_the_retry_a_new_run(ErrorCode code, uint failedRuns)
-    {
-        var retry = new DeliveryRetry(stored: null, Tight);
-        retry.Record(Failures.Unknown(code, "as planned"), nowMs: 1);
-        retry.CountFailedRun();
-        Assert.Equal(failedRuns, retry.FailedRuns);
-    }
-
-    [Theory]
     [InlineData(ErrorCode.NoQuorum, false)]
     [InlineData(ErrorCode.DeadlineExceeded, false)]
     [InlineData(ErrorCode.Overloaded, false)]

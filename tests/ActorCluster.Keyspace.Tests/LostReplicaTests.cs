@@ -47,16 +47,6 @@ public class LostReplicaTests
     }
 
     [Fact]
-    public void Nothing_is_stored_below_the_capability_level()
-    {
-        Form(members: 4, factor: 5);
-
-        Place([1, 2, 3], capability: Capabilities.LostReplicas - 1);
-
-        Assert.Equal((3, 0), (Only.Replicas.Count, Only.Lost.Count));
-    }
-
-    [Fact]
     public void A_split_and_a_merge_keep_the_loss()
     {
         Form(members: 4, factor: 5);
@@ -112,13 +102,12 @@ public class LostReplicaTests
         Members = { Enumerable.Range(1, members).Select(uid => new NodeInfo { Uid = (ulong)uid }) },
     });
 
-    PartitionMap? Plan(ulong[] staying, ulong leaving = 0, uint capability = Capabilities.Current) => new PlacementPolicy().PlanWithin(
-        space: null, _part.Current!, staying.ToDictionary(uid => new NodeUid(uid), _ => true), new HashSet<NodeUid> { new(leaving) },
-        capability: capability);
+    PartitionMap? Plan(ulong[] staying, ulong leaving = 0) => new PlacementPolicy().Plan(
+        _part.Current!, staying.ToDictionary(uid => new NodeUid(uid), _ => true), new HashSet<NodeUid> { new(leaving) });
 
-    void Place(ulong[] staying, ulong leaving = 0, uint capability = Capabilities.Current)
+    void Place(ulong[] staying, ulong leaving = 0)
     {
-        if (Plan(staying, leaving, capability) is { } map) Apply(new() { ExpectedVersion = _part.Current!.Version, Map = map });
+        if (Plan(staying, leaving) is { } map) Apply(new() { ExpectedVersion = _part.Current!.Version, Map = map });
         Settle();
     }
 

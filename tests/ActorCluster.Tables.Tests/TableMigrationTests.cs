@@ -1,5 +1,4 @@
 using ActorCluster.Calls;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
@@ -18,20 +17,6 @@ public sealed class TableMigrationTests
     static readonly TableShape<Reading> Shape = new TableShape<Reading>(r => r.Sensor, r => r.At).Index("by_time", r => r.At);
 
     sealed record Reading(string Sensor, DateTimeOffset At, int Number);
-
-    [Fact]
-    public async Task Until_all_nodes_are_upgraded_a_new_table_has_the_text_form_and_is_not_migrated()
-    {
-        await using var cluster = await StartAsync(Capabilities.OrderedTables - 1);
-        var tables = cluster.Nodes[0].TableClient;
-        await tables.CreateAsync<Reading>(Name, r => r.Sensor, r => r.At);
-        await tables.Of(Name, Shape).PutAsync(Readings[0]);
-
-        var table = await DefinitionAsync(cluster);
-        Assert.Equal(TableForm.Text, table.Form);
-        Assert.All(TableKeys.KeysOf(table).SelectMany(key => key.Partition.Concat(key.Sort)), part => Assert.Equal(ValueOrder.Bytes, part.Order));
-        await FailsAsync("Upgrade all nodes", () => tables.MigrateAsync<Reading>(Name));
-    }
 
     [Fact]
     public async Task Ranges_and_comparisons_of_times_fail_until_the_migration()
@@ -129,8 +114,7 @@ public sealed class TableMigrationTests
         await tables.Of<Reading>(Name).PutAsync(Readings[1], "at < :at", new { Readings[1].At });
     }
 
-    static Task<InProcessCluster> StartAsync(uint level = Capabilities.Current) =>
-        new ClusterBuilder().InMemory().Options(o => o.Membership = o.Membership with { Capability = level }).StartAsync();
+    static Task<InProcessCluster> StartAsync() => new ClusterBuilder().InMemory().StartAsync();
 
     static TableClient OtherClient(InProcessCluster cluster) => new(cluster.Nodes[0].Tables, TimeProvider.System);
 

@@ -38,7 +38,7 @@ tokens:
   # Required: a Secret with the files of actorctl secret. It gives the nodes mutual TLS, and every caller then needs a token.
   # The nodes get only its key "secret", application nodes only "application.token", and Prometheus only "reader.token".
   secretName: ""
-  # Sets Tokens, which secretName implies from 0.8.0 on. It is needed with only tls.secretName, and while an image has an earlier release.
+  # Sets Tokens, which secretName implies. It is needed with only tls.secretName, and to upgrade a release of 0.7.0 or earlier that has it.
   required: false
 
 # Serves every caller without a token. Use it while the callers of an open cluster get their tokens (deploy/README.md).

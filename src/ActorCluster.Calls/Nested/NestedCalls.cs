@@ -65,9 +65,6 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Gets whether the handler or its kind declares that running twice is harmless, which includes all its calls.</summary>
     public bool IsRepeatable { get; init; }
 
-    /// <summary>Gets whether the cluster's capability level lets the retry of a handler that has thrown continue its run.</summary>
-    public bool ContinuesRuns { get; init; }
-
     /// <summary>Gets the ID of the call that the handler serves.</summary>
     public ulong Parent => origin.ParentLow;
 
@@ -175,7 +172,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         lock (_calls)
         {
             var firstLateCall = HandlerRetries.FirstLateCall(_calls, _firstSetback, hasCaller: chainLength > 0, LateCalls);
-            var lateCalls = HandlerRetries.LateCallsOf(_calls, firstLateCall, origin.ParentLow, LateCalls, listsMore: ContinuesRuns && !IsRepeatable);
+            var lateCalls = HandlerRetries.LateCallsOf(_calls, firstLateCall, origin.ParentLow, LateCalls, listsMore: !IsRepeatable);
             return lateCalls.Aggregate(ByteString.Empty, (list, late) => late.AppendTo(list));
         }
     }
@@ -216,7 +213,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
             summary.JoinedDepth = _joinedDepth;
             summary.IsAtMostOnce = HasAtMostOnceEffect;
             if (_hasMetEarlierRun) RunComparison.ReportReplays(_calls, summary);
-            if (ContinuesRuns && !isRecorded && !IsRepeatable && _calls.Exists(HandlerRetries.MayHaveEffect)) summary.LateCalls = ListLateCalls();
+            if (!isRecorded && !IsRepeatable && _calls.Exists(HandlerRetries.MayHaveEffect)) summary.LateCalls = ListLateCalls();
             return summary;
         }
     }

@@ -31,7 +31,7 @@ static partial class ClusterFindings
         Finding[] found =
         [
             .. OfUpgrade(members), .. OfMembers(members), .. OfCoordinator(members), .. OfPartitions(members, partitions),
-            .. OfLoss(partitions, nodes), .. OfWarnings(nodes), .. OfSilentNodes(nodes), .. more,
+            .. OfLoss(partitions), .. OfWarnings(nodes), .. OfSilentNodes(nodes), .. more,
         ];
         if (found.Length > 0) return [.. found.Where(f => f.IsProblem), .. found.Where(f => !f.IsProblem)];
         return [new(
@@ -94,14 +94,12 @@ static partial class ClusterFindings
             yield return new("partitions", Text($"{busy.Length} of {partitions.Partitions_.Count} are being moved, split or merged: {Named(busy)}"));
     }
 
-    /// <summary>Every node has the same warning. It is needed only if the partitions come from a node of release 0.7.0 or earlier.</summary>
-    static IEnumerable<Finding> OfLoss(Partitions partitions, IReadOnlyList<NodeReport> nodes)
+    static IEnumerable<Finding> OfLoss(Partitions partitions)
     {
-        var warnings = nodes.SelectMany(node => node.Vitals?.Warnings ?? []).Where(warning => warning.Condition == ReplicasLost);
-        if ((partitions.Loss.Length > 0 ? partitions.Loss : warnings.FirstOrDefault()?.Text) is not { } loss) yield break;
+        if (partitions.Loss.Length == 0) yield break;
         var name = partitions.LostMembers.FirstOrDefault("NODE");
         yield return new(
-            "partitions", loss,
+            "partitions", partitions.Loss,
             $"stop no node until they are repaired. Unless the cluster has a spare node, start {name} or a new one; "
                 + $"to shrink the cluster instead: actorctl remove {name} --reason TEXT");
     }

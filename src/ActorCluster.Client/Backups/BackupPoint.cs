@@ -47,6 +47,8 @@ sealed class BackupPoint
             $"{place} does not contain a complete backup: {BackupClient.ManifestName} is missing, and so is {Archive.OwnerName}");
         var point = Of(archive, await archive.ReadOwnerAsync(ct), await archive.PointAtAsync(at, ct));
         point._erasures = await ArchivedErasures.ReadAsync(archive, point._point!, isNewest: at is null, ct);
+
+        // The hash of the manifest identifies a restore, so one that release 0.8.0 has begun resumes only with this level.
         if (!point._erasures.IsEmpty) point.Manifest.Capability = Math.Max(point.Manifest.Capability, ArchivedErasures.Level);
         return point;
     }

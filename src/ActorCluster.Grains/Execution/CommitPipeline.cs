@@ -3,7 +3,6 @@ using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -94,7 +93,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         // A node that has lost and regained the leadership must not commit what it computed before.
         entry.OnlyInTerm = true;
         entry.ChangedBy = services.ApplicationVersion;
-        entry.NamesReply = turns.Grain.Scope.Level() >= Capabilities.Erasures;
+        entry.NamesReply = true;
         if (entry.Effects is { } effects) Stamp(effects, entry.BaseVersion);
 
         // The replicas have the previous state, so the entry needs only the bytes that were appended or changed.

@@ -4,7 +4,6 @@ using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -302,8 +301,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     ReplyTarget Caller => caller;
 
     /// <inheritdoc cref="NestedRequest.WritesFurther"/>
-    bool WritesFurther =>
-        (Turn.Requests.MayHaveWritten || Result is { Effects.Messages.Count: > 0 }) && Turn.Grain.Scope.Level() >= Capabilities.ContinuedRuns;
+    bool WritesFurther => Turn.Requests.MayHaveWritten || Result is { Effects.Messages.Count: > 0 };
 
     bool IsRetry => request.Call is { IsRetryInSession: true };
 

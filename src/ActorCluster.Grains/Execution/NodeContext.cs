@@ -32,8 +32,6 @@ sealed class NodeContext(KeyspaceState state, NodeLinks links, GrainOptions opti
     /// <summary>Gets the node's monotonic time.</summary>
     public long NowMs => (long)time.GetElapsedTime(_start).TotalMilliseconds;
 
-    public uint Capability => state.Members.Capability;
-
     public CallTimeouts CallTimeouts => new(options.RequestTimeout, time);
 
     public void After(TimeSpan delay, Action action) => _ = Task.Delay(delay, time)

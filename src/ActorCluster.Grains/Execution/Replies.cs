@@ -81,7 +81,7 @@ readonly struct Replies(CallDispatcher calls)
     /// <summary>Passes the late calls of a failed run on to its retry, even if its handler has not ended or this reply gets lost.</summary>
     static CallResponse KeepLateCalls(Invocation call, CallResponse response)
     {
-        if (response.Reply.Failure is not { } failure || call is not { IsPrepared: true, Turn.Nested: { ContinuesRuns: true } run }) return response;
+        if (response.Reply.Failure is not { } failure || call is not { IsPrepared: true, Turn.Nested: { } run }) return response;
 
         // After a transient failure, the caller's next attempt may already be running elsewhere.
         if (call.Outcome is null && !Failures.IsTransient(failure.Code) && run.ListLateCalls() is { IsEmpty: false } lateCalls)

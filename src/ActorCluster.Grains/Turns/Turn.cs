@@ -2,7 +2,6 @@ using System.Diagnostics;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -230,14 +229,12 @@ public sealed class Turn : ICallingTurn
         if (TurnIds.OriginOfCalls(this) is not { } origin) return null;
         var call = _request.Call!;
         var isRepeatable = _request.Handler.Traits.IsRepeatable || (Grain.Options.AllowRepeatedCalls ?? Grain.Scope.AllowsRepeatedCalls);
-        var continuesRuns = Grain.Scope.Level() >= Capabilities.ContinuedRuns;
         var known = call.KeyedRun?.LateCalls ?? Grain.FailedRuns.LateCallsOf(origin.ParentLow);
         var calls = new NestedCalls(origin, call.Chain.Count)
         {
             LateCalls = known is null ? call.LateCalls : ByteString.CopyFrom([.. known, .. call.LateCalls]),
             IsRepeatable = isRepeatable,
-            ContinuesRuns = continuesRuns,
-            Record = continuesRuns && !isRepeatable ? RecordOf(call, origin) : null,
+            Record = isRepeatable ? null : RecordOf(call, origin),
         };
         Interlocked.CompareExchange(ref _nested, calls, null);
         return _nested;

@@ -7,5 +7,5 @@ static class OldClients
 {
     /// <param name="field">Describes what the request lacks.</param>
     public static Failure Rejection(string field) =>
-        Failures.NotExecuted(ErrorCode.InvalidArgument, $"the request lacks {field}; upgrade the client or actorctl to release 0.7.0 or later");
+        Failures.NotExecuted(ErrorCode.InvalidArgument, $"the request lacks {field}; upgrade the client or actorctl to release 0.8.0 or later");
 }

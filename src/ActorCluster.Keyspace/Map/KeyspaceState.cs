@@ -24,9 +24,6 @@ readonly record struct LeaderRoute(PartitionReplica? Local, string? Address, ulo
 /// </summary>
 sealed class KeyspaceState(NodeUid self) : ILeaders
 {
-    /// <summary>The feature that a capability failure names by default.</summary>
-    internal const string AnyFeature = "this request";
-
     /// <summary>A static task would keep its waiters in memory after their simulated clock has stopped.</summary>
     readonly Task _never = new TaskCompletionSource().Task;
 
@@ -182,14 +179,6 @@ sealed class KeyspaceState(NodeUid self) : ILeaders
         failure.Partition = partition.Id;
         return failure;
     }
-
-    /// <summary>
-    /// Returns the failure for a request that needs a higher capability level than the cluster has, or null. A node without a map knows no level, and
-    /// rejects every request for the missing map instead.
-    /// </summary>
-    internal Failure? TooNew(uint level, string feature = AnyFeature) => _map is not null && _members.Capability < level
-        ? Failures.NotExecuted(ErrorCode.InvalidArgument, $"not all nodes of the cluster know how to handle {feature} yet; upgrade all nodes")
-        : null;
 
     /// <summary>Creates the failure for a request that named the wrong partition. It identifies the correct one.</summary>
     public Failure WrongPartition(PartitionView partition)

@@ -141,9 +141,7 @@ sealed class PlacementActor(PlacementActor.Services services) : IActor
         var leaving = members.Members.Values.Where(m => m.CommittedState == MemberState.Leaving).Select(m => m.Uid).ToHashSet();
         var zones = members.Members.Values.ToDictionary(m => m.Uid, m => m.Node.Zone);
         var space = services.Space?.Read(map, members, services.NowMs);
-        var plan = _earlier.Confirm(
-            _loads.Loads,
-            loads => _policy.PlanWithin(space, map, standing, leaving, zones, loads, mayEvenOut, members.Capability));
+        var plan = _earlier.Confirm(_loads.Loads, loads => _policy.PlanWithin(space, map, standing, leaving, zones, loads, mayEvenOut));
         if (plan is null) _leftAlone = (members, version, mayEvenOut);
         return plan;
     }

@@ -1,7 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -37,7 +36,6 @@ sealed class StartService(KeyspaceState state, KeyspaceOptions options, Deadline
         var needsMemory = start.Keyed is not { HasFailed: true, Run.BeganMs: > 0 };
         var admission = _dispatcher.Admit(RequestTarget.OfKey(start.Identity), needsMemory: needsMemory);
         if (admission.IsRejected) return admission.Failure;
-        if (start.Keyed is not null && state.TooNew(Capabilities.ContinuedRuns) is { } tooNew) return tooNew;
 
         var command = start.Keyed is { } keyed
             ? new PartitionCommand { RecordRun = keyed }

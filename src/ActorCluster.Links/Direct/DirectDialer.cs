@@ -10,7 +10,7 @@ static class DirectDialer
     static readonly StreamPipeReaderOptions Reading = new(bufferSize: 16 * 1024, minimumReadSize: 4 * 1024, leaveOpen: true);
 
     /// <summary>
-    /// Connects and performs the handshake. It returns null if the caller must try gRPC instead: the peer is an older node or an HTTP proxy, or it
+    /// Connects and performs the handshake. It returns null if the caller must try gRPC instead: the peer is an HTTP proxy, or it
     /// has rejected the caller for a reason that gRPC reports.
     /// </summary>
     public static async Task<LinkConnection?> TryConnectAsync(string address, LinkGreeting greeting, LinkOptions options, CancellationToken ct)

@@ -11,4 +11,7 @@ static class ReplayRules
 
     /// <summary>Release 0.4.0 rejected a token with the role of applications. A replay must not create a token that was rejected.</summary>
     public static bool KnowsApplicationRole(uint level) => level >= 8;
+
+    /// <summary>The members of release 0.7.0 and earlier did not report their access mode, so their clusters were never recorded as closed.</summary>
+    public static bool RecordsClosedClusters(uint level) => level >= 11;
 }

@@ -42,7 +42,7 @@ sealed partial class MembershipActor
         if (_table.OldCopy is not null || _stop is not null) return;
         try
         {
-            _store.Announce(mayBeginRecord: _table.Committed.Capability >= Capabilities.AnnouncedIncarnations);
+            _store.Announce(mayBeginRecord: _table.Committed.Capability >= Capabilities.Oldest);
             _isRecalled = false;
         }
         catch (DiskFullException)

@@ -153,7 +153,8 @@ sealed partial class MembershipHost(string name, IFileSystem files, string direc
         Watch(Membership.Failed);
         Membership.Changed += members =>
         {
-            if (members.Capability >= Capabilities.RecordedLogEnd) _storage.Log.KeepEndFile();
+            // Behind the upgrade gate, the directory can still return to release 0.7.0 or earlier, which would leave the file outdated.
+            if (members.Capability >= Capabilities.Oldest) _storage.Log.KeepEndFile();
         };
         Provider = new ActorClusterProvider(Membership, time, loggers);
     }

@@ -35,7 +35,7 @@ sealed class NodeIdentityStore : IDisposable
     readonly AtomicFile _secondCluster;
     ulong _incarnation;
 
-    /// <summary>The highest incarnation that was announced from this directory, or null if every one counts, as below capability level 11.</summary>
+    /// <summary>The highest incarnation that was announced from this directory, or null if every one counts, as up to release 0.7.0.</summary>
     ulong? _announced;
     string _clusterId = "";
     byte[] _formingState = [];
@@ -141,7 +141,9 @@ sealed class NodeIdentityStore : IDisposable
     }
 
     /// <summary>Durably records that this process is about to announce its incarnation, which the cluster may then commit.</summary>
-    /// <param name="mayBeginRecord">Whether the cluster's capability level allows the record in a directory that has none yet.</param>
+    /// <param name="mayBeginRecord">
+    /// Whether a directory without the record may get it. Behind the <see cref="UpgradeGate"/>, it can still return to a release that keeps none.
+    /// </param>
     internal void Announce(bool mayBeginRecord)
     {
         lock (_gate)

@@ -38,8 +38,8 @@ sealed class AccessHost : IAsyncDisposable
         (_name, _tls, _time, _logger) = (options.Name, tls, time, loggers.CreateLogger("audit"));
         var secrets = AccessSettings.SecretsOf(options);
         Mode = AccessSettings.ModeOf(options);
-        _plain = tls?.Fingerprint is null ? null : new PlainPeers(Mode, secrets);
-        PortTls = _plain is null ? tls?.Options : tls!.Options with { AllowsPlain = _plain.MayCall };
+        _plain = tls?.Fingerprint is null ? null : new PlainPeers(Mode);
+        PortTls = _plain is null ? tls?.Options : tls!.Options with { AllowsPlain = _ => _plain.AreAllowed };
         Issuer = IssuerSettingsReader.Of(options) is { } issuer ? new OpenIdIssuer(issuer, time, loggers.CreateLogger<OpenIdIssuer>()) : null;
         Guard = Mode == AccessMode.Open ? null : new AccessGuard(secrets, IsMember, time, Issuer) { IsInsecure = Mode == AccessMode.Insecure };
         Origins = NodeOrigins.Of(options);
@@ -71,15 +71,12 @@ sealed class AccessHost : IAsyncDisposable
     /// <summary>Gets the service for operators' token requests, or null before <see cref="Start"/>.</summary>
     public AccessService? Service { get; private set; }
 
-    /// <inheritdoc cref="PlainPeers.SecretFor"/>
-    public string? SecretFor(string address) => _plain?.SecretFor(address);
-
     /// <summary>Returns why a caller that claims to be a node is rejected, or null if it is accepted.</summary>
-    public string? Refusal(LinkPeer caller) => caller.IsNode ? MemberRefusal(caller.Address, caller.Certificate, caller.Credential) : null;
+    public string? Refusal(LinkPeer caller) => caller.IsNode ? MemberRefusal(caller.Address, caller.Certificate) : null;
 
     /// <summary>Returns whether a stream of Proto.Remote is accepted. The messages of a client are checked one by one.</summary>
     public bool Admits(IncomingConnection connection) =>
-        connection.MemberAddress is not { } address || MemberRefusal(address, connection.Certificate, Actors.CredentialOf(connection)) is null;
+        connection.MemberAddress is not { } address || MemberRefusal(address, connection.Certificate) is null;
 
     /// <summary>Checks the settings against the member table that the node has stored, before it opens its port.</summary>
     /// <exception cref="ActorClusterOptionsException">The settings would open a closed cluster, or lock out the callers of an open one.</exception>
@@ -93,7 +90,7 @@ sealed class AccessHost : IAsyncDisposable
             throw StartErrors.Mark(new ActorClusterOptionsException([problem]));
         }
 
-        _plain?.Learn(view.Capability, view.IsClosed, view.Members.Where(m => m.State != MemberState.Removed).Select(m => m.Node));
+        _plain?.Learn(view.IsClosed);
     }
 
     /// <summary>Starts requiring tokens from clients. Call it before the first client connects.</summary>
@@ -145,11 +142,11 @@ sealed class AccessHost : IAsyncDisposable
         if (members.View == 0) return;
         Guard!.IsClosed = members.IsClosed;
         Guard.Learn(members.Access);
-        if (_plain?.Learn(members.Capability, members.IsClosed, NodesOf(members)) == true) _member!.Links.ReviewCallers();
+        if (_plain?.Learn(members.IsClosed) == true) _member!.Links.ReviewCallers();
     }
 
-    string? MemberRefusal(string address, X509Certificate2? certificate, Credential credential) =>
-        certificate is null && _plain is not null ? _plain.Refusal(address, credential) : _tls?.Refusal(certificate, address);
+    string? MemberRefusal(string address, X509Certificate2? certificate) =>
+        certificate is null && _plain is not null ? _plain.Refusal : _tls?.Refusal(certificate, address);
 
     /// <summary>The holder of a token with a fingerprint calls only with TLS, so it gets one only when every member has that.</summary>
     string AuthorityOfNewTokens() =>

@@ -69,6 +69,6 @@ sealed class ActorGate(AccessGuard? guard)
         return new ClientPass(null, mayHaveSession ? PrincipalHeader.Write(admission.Caller!.Principal) : null);
     }
 
-    public Credential CredentialOf(IncomingConnection connection) => _credentials.GetValue(
+    Credential CredentialOf(IncomingConnection connection) => _credentials.GetValue(
         connection, static connection => new StrongBox<Credential>(Credential.OfHeader(connection.Headers.GetValue("authorization")))).Value;
 }

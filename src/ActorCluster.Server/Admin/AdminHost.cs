@@ -126,11 +126,8 @@ sealed class AdminHost(
 
     (PartitionMapCommand? Command, Failure? Refused) PlanLead(PartitionMapView known, uint partition, Membership.Member leader)
     {
-        var members = member.Membership.Current;
-        var (command, refused) = members.Capability >= Membership.Capabilities.OrderedLeaders
-            ? MapEdits.OrderLeader(known, partition, leader.Uid)
-            : MapEdits.Lead(known, partition, leader.Uid);
-        return (command, OrderedLeaders.Check(leader, partition, members) ?? refused);
+        var (command, refused) = MapEdits.OrderLeader(known, partition, leader.Uid);
+        return (command, OrderedLeaders.Check(leader, partition, member.Membership.Current) ?? refused);
     }
 
     async ValueTask<(PartitionMapCommand? Command, Failure? Refused)> PlanAsync(

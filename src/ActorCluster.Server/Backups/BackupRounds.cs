@@ -1,5 +1,4 @@
 using ActorCluster.Client.Backups;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Links;
 using Microsoft.Extensions.Logging;
@@ -73,9 +72,6 @@ sealed partial class BackupRounds : IAsyncDisposable
 
     async Task WritePointAsync(CancellationToken ct)
     {
-        // Until then, the cluster can return to a release that cannot read an encrypted archive.
-        if (_services.Archive.Place is EncryptedArchive && _services.State.Members.Capability < Capabilities.EncryptedBackups)
-            throw new BackupException($"BackupKey needs capability level {Capabilities.EncryptedBackups}; upgrade the remaining nodes");
         await _services.Registry.UpdateAsync(ct);
         _writer.MustExist = _services.Registry.IsKnown;
         await _writer.WritePointAsync(_services.State.Members.Capability, ct);

@@ -80,7 +80,7 @@ sealed partial class GrainRun : GroupSimulation
             View = 1,
             Members = members.ToImmutableSortedDictionary(m => m.Uid, m => m),
             Partitions = map,
-            Capability = options.Capability,
+            Capability = Capabilities.Current,
         };
         _known = [.. Enumerable.Repeat(known, swarm.Nodes + options.Clients)];
     }

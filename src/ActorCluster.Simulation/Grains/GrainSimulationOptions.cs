@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Actors;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Simulation.Applications;
@@ -63,9 +62,6 @@ public sealed record GrainSimulationOptions
 
     /// <summary>Gets whether nodes remember what ran when they were killed. Faults kill far more often than real nodes crash.</summary>
     internal bool RecordsCrashes { get; init; }
-
-    /// <summary>Gets the capability level of the cluster, which is lower during an upgrade.</summary>
-    internal uint Capability { get; init; } = Capabilities.Current;
 
     /// <summary>Gets the function that creates a node's memory budget.</summary>
     internal Func<MemoryBudget> Memory { get; init; } = static () => new(1L << 30);

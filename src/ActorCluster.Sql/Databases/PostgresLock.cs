@@ -58,7 +58,7 @@ sealed class PostgresLock(NpgsqlConnection connection, bool keepsSessions, strin
         if (_isLost) throw Lose();
         try
         {
-            // A follower that checks the lease holds the lock for a moment, and one of release 0.7.0 or earlier for as long as it runs.
+            // A follower that checks the lease holds the lock for a moment, and one on a direct connection for as long as it runs.
             var take = $"SET LOCAL lock_timeout = '2s'; SELECT pg_advisory_xact_lock{Keys}; SET LOCAL lock_timeout = DEFAULT";
             await database.ExecuteAsync($"{ProbesFor("LOCAL")}; {take}", [], ct);
         }

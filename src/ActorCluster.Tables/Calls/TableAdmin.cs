@@ -1,6 +1,5 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
-using ActorCluster.Tables.Keys;
 
 namespace ActorCluster.Tables.Calls;
 
@@ -17,14 +16,13 @@ sealed class TableAdmin(TableCaller tables, TimeProvider time)
 {
     ulong NowMs => (ulong)time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Creates a table in the ordered form, or in the text form while the cluster has members that know no other.</summary>
+    /// <summary>Creates a table in the ordered form.</summary>
     /// <inheritdoc cref="CreateAsync" path="/*[self::param or self::returns]"/>
-    public async Task<CatalogEntry?> CreateInLatestFormAsync(CatalogEntry entry, CancellationToken ct)
+    public Task<CatalogEntry?> CreateInLatestFormAsync(CatalogEntry entry, CancellationToken ct)
     {
         var latest = entry.Clone();
-        if (await tables.AllowsOrderedFormAsync(entry.Name, ct)) latest.Definition.Form = TableForm.Ordered;
-        else foreach (var key in TableKeys.KeysOf(latest.Definition)) TableKeys.RemoveOrders(key);
-        return await CreateAsync(latest, ct);
+        latest.Definition.Form = TableForm.Ordered;
+        return CreateAsync(latest, ct);
     }
 
     /// <summary>Creates a table in the form that its definition names. It is usable immediately.</summary>

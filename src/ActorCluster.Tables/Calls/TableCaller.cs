@@ -255,16 +255,10 @@ sealed class TableCaller(PartitionCaller caller) : IRangeSource
 
     /// <summary>Returns the catalog entry for a table name, or null.</summary>
     public async Task<CatalogFound?> ReadCatalogAsync(string name, CancellationToken ct) =>
-        (await AskCatalogAsync(name, ct)).Entries.FirstOrDefault();
-
-    /// <summary>Returns whether the cluster's capability level allows a table to have the ordered form.</summary>
-    public async Task<bool> AllowsOrderedFormAsync(string name, CancellationToken ct) => (await AskCatalogAsync(name, ct)).AllowsOrderedForm;
-
-    async Task<CatalogRead> AskCatalogAsync(string name, CancellationToken ct) =>
         (await SendAsync(new Place(TableKeys.CatalogRoute(name)), Effect.None, new TableRequest
         {
             ReadCatalog = new ReadCatalog { Name = name },
-        }, ct)).Catalog;
+        }, ct)).Catalog.Entries.FirstOrDefault();
 
     /// <summary>Returns the first catalog entries after a name, ordered by the UTF-8 bytes of their names.</summary>
     public async Task<IReadOnlyList<CatalogFound>> ListCatalogAsync(string after, int limit, CancellationToken ct)

@@ -28,7 +28,6 @@ sealed class TableMigration(TableCaller tables, TableAdmin admin, string name, A
     /// <exception cref="TableCallException">The table does not exist, or a request failed.</exception>
     public async Task<bool> RunAsync(CancellationToken ct)
     {
-        if (!await tables.AllowsOrderedFormAsync(name, ct)) throw Rejection("not all nodes know the ordered form yet. Upgrade all nodes first");
         for (var hasChanged = false; ; hasChanged = true)
         {
             if (await admin.LookAsync(name, ct) is not { Entry: { Status: not TableStatus.Creating, Definition: var table } })

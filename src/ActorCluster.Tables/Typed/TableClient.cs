@@ -132,7 +132,7 @@ public sealed class TableClient
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>True if the table was migrated; false if it needed no migration.</returns>
     /// <exception cref="InvalidOperationException">
-    /// Two items have keys that are equal in .NET, the table has a stream or a history, or not all nodes are upgraded. The table is unchanged.
+    /// Two items have keys that are equal in .NET, or the table has a stream or a history. The table is unchanged.
     /// </exception>
     /// <exception cref="TableCallException">The table does not exist, or a request failed.</exception>
     public Task<bool> MigrateAsync<T>(string name, CancellationToken ct = default) => RunAsync(connection => new TableMigration(

@@ -25,9 +25,8 @@ public sealed class ClientStreamTests(GuardedApis cluster) : IDisposable
         // Only our own callers confirm their reads, so a client of the versioned API gets no stamp and no condition.
         Assert.Equal(FieldsOf(LinkFrame.Descriptor, "ping", "stamp"), FieldsOf(StreamFrame.Descriptor));
 
-        // The versioned API is for clients, so it does not offer the fields of members and application nodes, or the build's level.
-        Assert.Equal(
-            FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed", "capability", "channel"), FieldsOf(StreamGreeting.Descriptor));
+        // The versioned API is for clients, so it does not offer the fields of members and application nodes.
+        Assert.Equal(FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed", "channel"), FieldsOf(StreamGreeting.Descriptor));
         Assert.Subset(FieldsOf(LinkMessage.Descriptor), FieldsOf(StreamMessage.Descriptor));
 
         // Nor does it offer the IDs of a handler's writes, which only nodes may claim.

@@ -20,7 +20,7 @@ public sealed class ClosedClusterTests
         var token = await (await cluster.ConnectAsync(TestSecret.Text)).Access.CreateAsync("shop", AccessRole.Writer);
         await (await cluster.ConnectAsync(token)).Kv.PutAsync("greeting", "hello"u8.ToArray(), Soon);
 
-        // A client of 0.7.0 uses plain text, and so does one behind a proxy.
+        // A client behind a proxy uses plain text.
         var plain = await cluster.ConnectAsync(token.Split('.')[0]);
         Assert.Equal("hello"u8.ToArray(), (await plain.Kv.GetAsync("greeting", Soon))!.Bytes.ToArray());
         var reader = await cluster.ConnectAsync(SecretTokens.WithAuthority(TestSecret.Text, AccessRole.Reader));
@@ -32,7 +32,7 @@ public sealed class ClosedClusterTests
     public async Task A_member_must_use_TLS_even_if_it_knows_the_secret()
     {
         await using var cluster = await new ClusterBuilder().Secret().Options(options => options.Tokens = true).StartAsync();
-        await using var links = new NodeLinks(new() { SecretFor = _ => TestSecret.Text, ConnectTimeout = WaitTimeout }, TimeProvider.System);
+        await using var links = new NodeLinks(new() { Token = () => TestSecret.Text, ConnectTimeout = WaitTimeout }, TimeProvider.System);
         links.IntroduceAs("127.0.0.1:1", "older");
 
         var answer = await links.AskAsync(cluster.Addresses[0], new LinkMessage { AccessRequest = new() { Tell = new() } }, WaitTimeout, Soon);

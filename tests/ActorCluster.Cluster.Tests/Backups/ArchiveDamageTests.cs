@@ -103,17 +103,15 @@ public sealed class ArchiveDamageTests
         Assert.Equal(beforeMs, node.Writer.RestorableMs);
     }
 
-    [Theory]
-    [InlineData(Capabilities.Erasures - 1, false)]
-    [InlineData(Capabilities.Erasures, true)]
-    public async Task A_point_has_the_versions_of_its_partitions_from_the_level_of_erasures_on(uint level, bool hasVersions)
+    [Fact]
+    public async Task A_point_has_the_versions_of_its_partitions()
     {
         await using var node = await Archiver.StartAsync(partitions: 1);
         await node.Client.Kv.AddAsync("count");
 
-        await node.Writer.WritePointAsync(level, default);
+        await node.Writer.WritePointAsync(Capabilities.Current, default);
 
-        Assert.Equal(hasVersions, node.Writer.Newest!.Chains[0].Version > 0);
+        Assert.NotEqual(0ul, node.Writer.Newest!.Chains[0].Version);
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace ActorCluster.Membership.Tests;
 /// <summary>Tests which empty nodes a cluster claims, and which clusters stop for an older one.</summary>
 public class LostDisksTests
 {
-    static readonly string Undated = ClusterIds.Create(ulong.MaxValue, formedUnixMs: null);
+    const string Undated = "ffffffffffffffff";
     static readonly string Old = ClusterIds.Create(9, formedUnixMs: 1_000);
     static readonly string Young = ClusterIds.Create(1, formedUnixMs: 2_000);
 

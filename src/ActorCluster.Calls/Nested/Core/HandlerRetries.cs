@@ -47,8 +47,8 @@ static class HandlerRetries
     }
 
     /// <summary>
-    /// Returns the late calls that a retry must repeat: those of earlier runs, of callees, and of this run from a position on. From capability level
-    /// 11 on, it lists more: the <see cref="FirstEffect"/> and the <see cref="CallPairs"/>.
+    /// Returns the late calls that a retry must repeat: those of earlier runs, of callees, and of this run from a position on. With
+    /// <paramref name="listsMore"/>, it adds the <see cref="FirstEffect"/> and the <see cref="CallPairs"/>.
     /// </summary>
     public static IEnumerable<LateCall> LateCallsOf(List<NestedCall> calls, int firstLateCall, ulong parent, ByteString ofEarlierRuns, bool listsMore)
     {

@@ -187,10 +187,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
 
     async Task CommitAsync(ArchiveCheckpoint cut, uint capability, ArchiveGap? gap, CancellationToken ct)
     {
-        // A partition that has an erasure proves the level, which may have risen since the round began.
         List<ErasureRecord> erasures = [.. cut.Parts.SelectMany(part => part.Reply.Erasures)];
-        if (erasures.Count > 0) capability = Math.Max(capability, ArchivedErasures.Level);
-        ulong VersionOf(CutReply reply) => capability >= ArchivedErasures.Level ? reply.Version : 0;
         var point = new ArchivePoint
         {
             Number = _last!.Number + 1,
@@ -198,7 +195,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             UnchangedUntilMs = RestorableMs,
             ElapsedMs = ElapsedMs!.Value,
             OrderedFrom = cut.TakenMs < _last.TakenMs ? _last.Number + 1 : _last.OrderedFrom,
-            Chains = { cut.Parts.Select(part => new ArchiveChain(_chains.Find(part.Range.Partition)) { Version = VersionOf(part.Reply) }) },
+            Chains = { cut.Parts.Select(part => new ArchiveChain(_chains.Find(part.Range.Partition)) { Version = part.Reply.Version }) },
             Capability = capability,
             IsVerified = _isVerified,
             WrittenBytes = _chains.WrittenBytes,

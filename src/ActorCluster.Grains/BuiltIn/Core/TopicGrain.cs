@@ -2,7 +2,6 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.BuiltIn;
@@ -105,7 +104,7 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
     {
         _history.OnReminder();
         var nowMs = (ulong)Now.ToUnixTimeMilliseconds();
-        if (State.ExpiryMs > nowMs || Scope.Level() < Capabilities.Erasures) return;
+        if (State.ExpiryMs > nowMs) return;
         RemoveSentUntil(nowMs - RetentionMs);
         State.ExpiryMs = 0;
         ScheduleExpiry();
@@ -114,7 +113,6 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
     TopicEvents Clear()
     {
         if (Turn.Required.Caller is not null) throw new GrainRefusedException("only an operator can clear a topic");
-        if (Scope.Level() < Capabilities.Erasures) throw new GrainRefusedException("not all nodes can clear a topic yet; upgrade all nodes");
         RemoveSentUntil(ulong.MaxValue);
         return EventsFrom(State, 0);
     }
@@ -139,7 +137,7 @@ sealed class TopicGrain : ReplicatedGrain<TopicState>
     /// <summary>The reminder fires at most once an hour, even if an event cannot be removed yet.</summary>
     void ScheduleExpiry()
     {
-        if (State.Events.Count == 0 || Scope.Level() < Capabilities.Erasures) return;
+        if (State.Events.Count == 0) return;
         State.ExpiryMs = Math.Max(State.Events[0].TimeMs + RetentionMs, (ulong)Now.AddHours(1).ToUnixTimeMilliseconds());
         RemindAt("expire", DateTimeOffset.FromUnixTimeMilliseconds((long)State.ExpiryMs), new TopicTrim());
     }

@@ -1,7 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
@@ -163,7 +162,6 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
     TopicErased Erase(TopicErase erase)
     {
         if (Turn.Required.Caller is not null) throw new GrainRefusedException("only an operator can erase events");
-        if (Scope.Level() < Capabilities.Erasures) throw new GrainRefusedException("not all nodes can erase events yet; upgrade all nodes");
         var erased = Log.Erase(erase);
         if (erase.DryRun || erased.Next > 0) return erased;
         Change(budget =>

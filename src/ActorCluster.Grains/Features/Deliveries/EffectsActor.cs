@@ -5,7 +5,6 @@ using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -135,13 +134,10 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         Begin(context, led);
     }
 
-    /// <summary>Gives the pure parts the current capability level, capacities, wall clock and version floor.</summary>
+    /// <summary>Gives the pure parts the current capacities, wall clock and version floor.</summary>
     void Refresh(LedPartition led)
     {
-        var capacity = new DeadLetterCapacity(services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes)
-        {
-            ContinuesRuns = services.State.Members.Capability >= Capabilities.ContinuedRuns,
-        };
+        var capacity = new DeadLetterCapacity(services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes);
         (led.Outbox.DeadLetters, led.Reminders.DeadLetters, led.Outbox.WallOffsetMs) = (capacity, capacity, (long)WallMs - NowMs);
         led.Outbox.Floor = led.Replica.VersionFloor;
         // Messages are stored state, and followers store them too, so the free memory is divided among all replicas of the node.

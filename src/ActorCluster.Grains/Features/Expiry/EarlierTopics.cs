@@ -4,7 +4,6 @@ using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -40,7 +39,7 @@ sealed partial class EarlierTopics : IAsyncDisposable
     }
 
     /// <summary>Gets whether the work can start. A kind of the application may have replaced the built-in one.</summary>
-    bool CanStart => _node.Capability >= Capabilities.Erasures && _hosts.IsKnown(GrainTopics.Kind) && _hosts.Catalog.Find(GrainTopics.Kind) is null;
+    bool CanStart => _hosts.IsKnown(GrainTopics.Kind) && _hosts.Catalog.Find(GrainTopics.Kind) is null;
 
     public async ValueTask DisposeAsync()
     {

@@ -28,7 +28,6 @@ sealed class ErasureService(NodeContext node, KindHosts hosts, StateConversions 
         PartitionReplica replica, RepairRequest request, Action<string> audit, CancellationToken deadline)
     {
         var (identity, step) = (request.Identity, request.Erase);
-        if (node.State.TooNew(Capabilities.Erasures, "an erasure") is { } tooNew) return Fail(tooNew);
         if (step.Kinds.Select(GrainAddress.CheckKind).FirstOrDefault(wrong => wrong is not null) is { } invalid)
             return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, invalid));
         if (step.Action == EraseAction.Check) return new RepairReply { Findings = await CheckAsync(request, deadline) };

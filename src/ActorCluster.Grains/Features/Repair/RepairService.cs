@@ -6,7 +6,6 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
@@ -110,7 +109,6 @@ sealed class RepairService
         var (kept, failure) = await replica.ReadAsync(lastHash, machine => machine.Part<GrainStatePart>().KeptVersionOf(kind), deadline);
         if (failure is not null || (kept is null && !keep.HasVersion)) return new RepairReply { Failure = failure };
         (var current, failure) = _conversions.StateVersionOf(kind);
-        failure ??= _node.State.TooNew(Capabilities.KeptStateVersions, "an earlier state version");
         if (failure is null && keep.HasVersion)
         {
             failure = keep.Version >= current

@@ -4,7 +4,6 @@ using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
@@ -35,10 +34,9 @@ sealed class TransactionalCalls(NodeTransactions node, GrainKinds kinds, KindHos
     public async ValueTask<GrainReply> RunAsync(CallGrain request, bool isRemote = false)
     {
         var call = request.Call;
-        if (call.Session is { Nested: { } nested } session && node.Context.Capability >= Capabilities.ContinuedRuns)
-            session.Nested = new NestedRequest(nested) { WritesFurther = true };
+        if (call.Session is { Nested: { } nested } session) session.Nested = new NestedRequest(nested) { WritesFurther = true };
         var hash = RequestReader.HashOf(request.Kind, request.Identity, call);
-        var subject = node.Context.Capability >= Capabilities.Erasures ? ErasureRules.SubjectOf(request.Kind, request.Identity) : 0;
+        var subject = ErasureRules.SubjectOf(request.Kind, request.Identity);
         var running = new Running(request, new CommitAnchor(request.Identity, call.Session, hash) { Subject = subject });
         if (CallKey.Of(call) is null) return await RetryAsync(running, isRemote).ConfigureAwait(false);
         var key = KeyOf(request);

@@ -17,7 +17,6 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
 {
     readonly EffectsScope _effects = new(identity => PartitionOf(node, identity))
     {
-        Level = () => node.Capability,
         ClusterId = () => node.State.Members.ClusterId,
         AllowsRepeatedCalls = node.Options.AllowRepeatedCalls,
         ReserveRows = execution.HeldRows.Reserve,

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -39,8 +38,8 @@ static class TurnIds
             // An idempotency key alone is no evidence of an earlier run.
             IsRetry = call is { MayRunAgain: true },
             IsOfDelivery = isDelivery || call.Nested is { IsOfDelivery: true },
+            RetryWindowMs = RetryWindowOf(call, turn.Now, isDelivery ? 0 : patienceMs),
         };
-        if (turn.Grain.Scope.Level() >= Capabilities.ContinuedRuns) origin.RetryWindowMs = RetryWindowOf(call, turn.Now, isDelivery ? 0 : patienceMs);
         if (call.KeyedRun is { } first)
         {
             origin.Slot = first.Slot;

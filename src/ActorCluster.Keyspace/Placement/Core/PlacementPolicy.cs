@@ -1,6 +1,5 @@
 using ActorCluster.Keyspace.Loads;
 using ActorCluster.Keyspace.Space;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
@@ -48,24 +47,20 @@ sealed class PlacementPolicy(PlacementOptions? options = null)
         IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true) =>
         PlanWithin(space: null, map, standing, leaving, zones, loads, mayEvenOut);
 
-    /// <summary>
-    /// Works like <see cref="Plan"/>, and places no replica on a node that lacks the space for it. It also uses what the cluster's capability
-    /// level allows.
-    /// </summary>
+    /// <summary>Works like <see cref="Plan"/>, and places no replica on a node that lacks the space for it.</summary>
     internal PartitionMap? PlanWithin(
         ClusterSpace? space,
         PartitionMapView map,
         IReadOnlyDictionary<NodeUid, bool> standing,
         IReadOnlySet<NodeUid>? leaving = null,
         IReadOnlyDictionary<NodeUid, string>? zones = null,
-        IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true, uint capability = 0)
+        IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true)
     {
         var maxChanges = _options.GrowsWithNodes ? Math.Max(_options.MaxChanges, standing.Count(node => node.Value)) : _options.MaxChanges;
         var work = new Work(loads ?? new Dictionary<uint, PartitionLoad>(), map.ReplicationFactor);
         var plan = new Draft(map, standing, leaving ?? new HashSet<NodeUid>(), zones ?? new Dictionary<NodeUid, string>(), work)
         {
             Space = space?.Copy(),
-            RemembersLosses = capability >= Capabilities.LostReplicas,
         };
         var free = maxChanges - map.Partitions.Count(p => !p.IsSettled);
         foreach (var partition in map.Partitions)
@@ -127,8 +122,6 @@ sealed class PlacementPolicy(PlacementOptions? options = null)
         /// <summary>Gets the space that the nodes would use under the draft, or null if it is not known.</summary>
         public ClusterSpace? Space { get; init; }
 
-        public bool RemembersLosses { get; init; }
-
         public bool HasChanges { get; private set; }
 
         /// <summary>The new map, or null if nothing changes.</summary>
@@ -166,7 +159,7 @@ sealed class PlacementPolicy(PlacementOptions? options = null)
                 && QuorumMath.Majority(replicas.Count) >= QuorumMath.Majority(partition.Replicas.Count))
                 return false;
             Change(partition, replicas);
-            if (RemembersLosses) RememberLosses(partition, replicas);
+            RememberLosses(partition, replicas);
             return true;
         }
 

@@ -89,7 +89,7 @@ sealed class Proposer(
         var voters = nodes.Length >= 5 ? 5 : nodes.Length >= 3 ? 3 : 1;
         var cluster = new FormedCluster
         {
-            ClusterId = ClusterIds.Create(random.NextUInt64(), nodes.All(n => n.Capability >= Capabilities.DatedClusters) ? clock.UnixMs : null),
+            ClusterId = ClusterIds.Create(random.NextUInt64(), clock.UnixMs),
             Partitions = settings.Partitions,
             ReplicationFactor = settings.ReplicationFactor,
         };

@@ -1,3 +1,4 @@
+using ActorCluster.Membership.Compatibility;
 using ActorCluster.Protocol.Membership;
 
 namespace ActorCluster.Membership;
@@ -10,7 +11,7 @@ static class AccessModes
 
     /// <summary>Returns whether the cluster is closed once these are its members. That changes only when all of them agree.</summary>
     public static bool IsClosed(IEnumerable<MemberRecord> members, uint level, bool before) =>
-        level >= Capabilities.ClosedClusters && (Standing(members).Select(node => node.Access.Closes()).Distinct().ToArray() is [var agreed]
+        ReplayRules.RecordsClosedClusters(level) && (Standing(members).Select(node => node.Access.Closes()).Distinct().ToArray() is [var agreed]
             ? agreed
             : before);
 

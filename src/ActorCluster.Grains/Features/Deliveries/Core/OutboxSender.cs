@@ -241,7 +241,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         if (failure.Outcome == OutcomeKind.Unknown) line.MayBeTaken = Math.Max(line.MayBeTaken, 1);
         var retry = line.Retry ??= new DeliveryRetry(line.First.Message.Attempts, limits);
         retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
-        retry.NoteRun(DeadLetters, isInherited: line.First.Sequence < _scheduler.ChannelOf(line.First).NewFrom);
+        retry.NoteRun(isInherited: line.First.Sequence < _scheduler.ChannelOf(line.First).NewFrom);
         line.Plan = PlanAfterFailure(line, retry);
         if (line.Plan != LinePlan.Deliver) retry.KeepFirstAttempt(sessionId, line.First.Sequence);
         Backlogs.NoteFailure(line, failure);

@@ -228,7 +228,7 @@ sealed class ReminderClock(DeliveryLimits limits)
         var (due, grain) = (active.Due, GrainOf(active.Due));
         var retry = active.Retry ??= new DeliveryRetry(due.Reminder.Attempts, limits);
         retry.Record(failure, nowMs);
-        retry.NoteRun(DeadLetters, isInherited: due.Id.DueMs <= _beganMs);
+        retry.NoteRun(isInherited: due.Id.DueMs <= _beganMs);
         active.MayHaveRun |= failure.Outcome == OutcomeKind.Unknown;
         var tick = new ReminderTick { Name = due.Id.Name, DueMs = due.Id.DueMs };
         var failed = new FailedTick { Grain = grain, Tick = tick, Attempts = retry.Attempts };

@@ -9,11 +9,7 @@ namespace ActorCluster.Grains.Storage;
 
 /// <summary>What a leader knows about its partition's dead-letter queue. The state machine decides whether a letter really fits.</summary>
 /// <param name="FreeBytes">The remaining capacity.</param>
-readonly record struct DeadLetterCapacity(long FreeBytes)
-{
-    /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.LastRunMs"/>.</summary>
-    public bool ContinuesRuns { get; init; }
-}
+readonly record struct DeadLetterCapacity(long FreeBytes);
 
 /// <summary>Tracks the failed attempts of one message or reminder tick, and decides when it becomes a dead letter.</summary>
 /// <param name="stored">The attempts that earlier leaders committed, or null.</param>
@@ -87,16 +83,9 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
     }
 
     /// <summary>Notes what the last attempt means for the next one, which is the same call unless its handler may start over.</summary>
-    /// <param name="queue">What the capability level allows.</param>
     /// <param name="isInherited">Whether an earlier leader may have attempted the delivery.</param>
-    public void NoteRun(DeadLetterCapacity queue, bool isInherited)
+    public void NoteRun(bool isInherited)
     {
-        if (!queue.ContinuesRuns)
-        {
-            CountFailedRun();
-            return;
-        }
-
         var before = (_attempts.FailedRuns, _attempts.LateCalls, _attempts.HasEffects);
         if (Last is { StartsOver: true, Outcome: OutcomeKind.Unknown })
         {
@@ -119,20 +108,6 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
         ShouldStore |= before != (_attempts.FailedRuns, _attempts.LateCalls, _attempts.HasEffects);
         ShouldStore |= _attempts.LastRunMs > 0 && (_storedRunMs == 0 || _attempts.LastRunMs > _storedRunMs + StoredRunLagMs);
         if (ShouldStore) _storedRunMs = _attempts.LastRunMs;
-    }
-
-    /// <summary>
-    /// Makes the next attempt a new call if the handler has failed in the last one without listing its late calls, as on a node of release 0.7.0.
-    /// </summary>
-    public void CountFailedRun()
-    {
-        // These concern the message's sequence number, as when an earlier leader has closed it. The handler has not failed.
-        if (Last.Code is ErrorCode.Conflict or ErrorCode.SessionExpired) return;
-        if (Last.Outcome != OutcomeKind.Unknown || Failures.IsTransient(Last.Code) || Last.WouldRepeat) return;
-        if (!Last.ContinuesRun) _attempts.FailedRuns++;
-        var lateCalls = Last.ContinuesRun ? Last.LateCalls : ByteString.Empty;
-        ShouldStore |= !Last.ContinuesRun || !lateCalls.Equals(_attempts.LateCalls);
-        _attempts.LateCalls = lateCalls;
     }
 
     /// <summary>Keeps the ID under which a message may have run, because a new sequence number must not make it a new call.</summary>

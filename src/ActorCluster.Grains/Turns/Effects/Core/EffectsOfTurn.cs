@@ -1,6 +1,5 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
-using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
@@ -127,7 +126,7 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
         {
             Restore(replaced);
         }
-        else if (replaced.DueMs <= Milliseconds(grain.Now) && grain.Scope.Level() >= Capabilities.ContinuedRuns)
+        else if (replaced.DueMs <= Milliseconds(grain.Now))
         {
             Restore(replaced);
             change.AfterTick = true;
@@ -145,8 +144,7 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
     /// <summary>The calls of an interrupted tick have taken effect, so the new reminder's tick must be the same call.</summary>
     void Replace(ReminderState replaced, ReminderChange change)
     {
-        var mayHaveRun = replaced.FirstDueMs > 0 || replaced.DueMs <= grain.InterruptedUntilMs;
-        change.ContinuesTick = mayHaveRun && grain.Scope.Level() >= Capabilities.ContinuedRuns;
+        change.ContinuesTick = replaced.FirstDueMs > 0 || replaced.DueMs <= grain.InterruptedUntilMs;
         if (change.ContinuesTick) Restore(replaced);
         Change(change);
     }

@@ -1,5 +1,3 @@
-using ActorCluster.Membership;
-
 namespace ActorCluster.Grains.Turns;
 
 /// <summary>The cluster information that handlers need in order to send messages and set reminders.</summary>
@@ -8,9 +6,6 @@ sealed record EffectsScope(Func<string, uint> PartitionOf)
 {
     /// <summary>The scope of a grain that is tested without a cluster.</summary>
     public static readonly EffectsScope None = new(static _ => 0);
-
-    /// <summary>Gets the function that returns the cluster's capability level.</summary>
-    public Func<uint> Level { get; init; } = static () => Capabilities.Current;
 
     public Func<string> ClusterId { get; init; } = static () => "";
 
