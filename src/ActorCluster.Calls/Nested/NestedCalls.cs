@@ -50,9 +50,13 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>How many calls the run had made at its first setback, or null. All later ones are late calls.</summary>
     int? _firstSetback;
     volatile Failure? _divergence;
+    volatile bool _isOvertaken;
 
     /// <summary>Gets why this run must make no further call and must fail, whatever its handler catches, or null.</summary>
     public Failure? Divergence => _divergence;
+
+    /// <summary>Gets whether the run was stopped before its first request, because another attempt has since changed its record.</summary>
+    public bool IsOvertaken => _isOvertaken;
 
     public bool HasActiveCalls => Volatile.Read(ref _active) > 0;
 
@@ -145,6 +149,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     {
         if (Record is null || await Record.BeginAsync().ConfigureAwait(false) is not { } failure) return null;
         if (failure.Code != ErrorCode.Conflict) return new Failure(failure) { Outcome = OutcomeKind.NotExecuted };
+        _isOvertaken = true;
         return _divergence ??= Failures.Unknown(ErrorCode.GrainFailed, $"{failure.Message} meanwhile. Retry with the same key");
     }
 
@@ -198,6 +203,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>
     public RunComparison? CompareRuns()
     {
+        if (_isOvertaken) return null;
         if (_divergence is { } divergence) return RunComparison.OfDivergence(divergence, origin.Ancestors);
         lock (_calls) return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, mayRepeat: IsRepeatable) : null;
     }

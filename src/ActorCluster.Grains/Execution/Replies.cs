@@ -83,8 +83,8 @@ readonly struct Replies(CallDispatcher calls)
     {
         if (response.Reply.Failure is not { } failure || call is not { IsPrepared: true, Turn.Nested: { } run }) return response;
 
-        // After a transient failure, the caller's next attempt may already be running elsewhere.
-        if (call.Outcome is null && !Failures.IsTransient(failure.Code) && run.ListLateCalls() is { IsEmpty: false } lateCalls)
+        // After a transient failure, the caller's next attempt may already be running elsewhere. An overtaken run must not replace a newer record.
+        if (call.Outcome is null && !Failures.IsTransient(failure.Code) && !run.IsOvertaken && run.ListLateCalls() is { IsEmpty: false } lateCalls)
         {
             failure = new Failure(failure) { LateCalls = lateCalls };
             response = response with { Reply = new(response.Reply) { Failure = failure } };

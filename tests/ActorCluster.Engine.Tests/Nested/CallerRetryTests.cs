@@ -88,6 +88,37 @@ public sealed class CallerRetryTests : FailoverTest
         Assert.Equal((0, 5, 5), (await Probe("a").Balance(), await Probe("bank").Balance(), await Probe("refunds").Balance()));
     });
 
+    /// <summary>The failure of a handler that hangs is reported at once, so a quick retry begins before that run's record has committed.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public void A_retry_that_overtakes_the_record_of_the_failed_run_completes(ulong seed)
+    {
+        Seed = seed;
+        Run(async () =>
+        {
+            var pay = Script(async me =>
+            {
+                await me.Probe("bank").Add(5);
+                await me.Probe("fees").Add(1);
+                if (++_runs == 1) await me.Delay(60_000);
+                me.State.Cents++;
+            });
+            var first = AssertUnknownAsync("", Keyed.Plain(pay));
+            await Delay(2_000);
+
+            // This call joins the first one, and so learns of its failure without delay.
+            await AssertUnknownAsync("", Keyed.Plain(pay));
+            await Keyed.Plain(pay);
+            await first;
+            Assert.Equal((5, 1, 1), (await Probe("bank").Balance(), await Probe("fees").Balance(), await Probe("a").Balance()));
+        });
+    }
+
     [Fact]
     public void A_retry_with_other_arguments_is_a_conflict() => Run(async () =>
     {

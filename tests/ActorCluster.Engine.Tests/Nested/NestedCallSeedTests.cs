@@ -81,9 +81,7 @@ public sealed class NestedCallSeedTests
                 }
                 catch (RequestFailedException e)
                 {
-                    // An earlier attempt with the same key can store its failure while the next one starts.
-                    var isOvertaken = e.Message.Contains("Retry with the same key", StringComparison.Ordinal);
-                    if (!passesClock && !isOvertaken) Assert.DoesNotContain("with a different result", e.Message, StringComparison.Ordinal);
+                    if (!passesClock) Assert.DoesNotContain("with a different result", e.Message, StringComparison.Ordinal);
                 }
             }
         }));

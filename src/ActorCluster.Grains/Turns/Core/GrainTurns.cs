@@ -136,6 +136,7 @@ sealed class GrainTurns
     internal TurnResult ReplyOf(Turn turn, HandlerOutcome outcome)
     {
         var method = turn.Request.MessageType;
+        if (turn.Nested is { IsOvertaken: true, Divergence: { } overtaken }) return Overtaken(overtaken);
         if (turn.Nested?.Divergence is { } divergence) return RanDifferently(turn, divergence.Message, divergence.EarlierCall);
         if (outcome.Error is { } error)
         {
@@ -167,6 +168,17 @@ sealed class GrainTurns
         {
             return Failed(method, e);
         }
+    }
+
+    /// <summary>The run has sent no request, so a transient failure lets the caller's next attempt replace it and read the record again.</summary>
+    TurnResult Overtaken(Failure reason)
+    {
+        // Another run would repeat the handler's changes to an in-memory grain, so its caller must decide.
+        var failure = _grain.Form == GrainForm.InMemory
+            ? new Failure(reason)
+            : Failures.NotExecuted(ErrorCode.DeadlineExceeded, "an earlier call with its idempotency key was still ending");
+        failure.WouldRepeat = true;
+        return TurnResult.Of(failure);
     }
 
     TurnResult RanDifferently(Turn turn, string difference, ByteString earlierCall)
