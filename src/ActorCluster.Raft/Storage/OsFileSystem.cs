@@ -40,10 +40,10 @@ sealed class OsFileSystem : IFileSystem
     }
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> ListFiles(string directory) => DirectoryExists(directory) ? NamesOf(Directory.GetFiles(directory)) : [];
+    public IReadOnlyList<string> ListFiles(string directory) => NamesIn(directory, Directory.GetFiles);
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> ListDirectories(string directory) => DirectoryExists(directory) ? NamesOf(Directory.GetDirectories(directory)) : [];
+    public IReadOnlyList<string> ListDirectories(string directory) => NamesIn(directory, Directory.GetDirectories);
 
     /// <inheritdoc/>
     public void DeleteDirectory(string path) => InUse.Unlink(path, () => Directory.Delete(path, recursive: true));
@@ -95,11 +95,16 @@ sealed class OsFileSystem : IFileSystem
         ? (e.HResult & 0xffff) is 0x70 or 0x27 or 0x50f
         : e.HResult == 28 || e.HResult == (OperatingSystem.IsMacOS() ? 69 : 122);
 
-    static string[] NamesOf(string[] paths)
+    static string[] NamesIn(string directory, Func<string, string[]> list)
     {
-        var names = Array.ConvertAll(paths, path => Path.GetFileName(path));
-        Array.Sort(names, StringComparer.Ordinal);
-        return names;
+        try
+        {
+            return DirectoryExists(directory) ? [.. list(directory).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)] : [];
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return []; // It was deleted or moved after the check.
+        }
     }
 
     sealed class OsFile(string path, FileOpening mode) : IStorageFile

@@ -24,6 +24,24 @@ public sealed class OsFileSystemTests : FileSystemContractTests, IDisposable
     }
 
     [Fact]
+    public async Task A_directory_that_is_moved_during_its_listing_is_empty()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var (here, there) = (Path.Combine(_root, "here"), Path.Combine(_root, "there"));
+        _files.CreateDirectory(here);
+        var moves = Task.Run(() =>
+        {
+            for (var i = 0; i < 5_000; i++)
+            {
+                System.IO.Directory.Move(here, there);
+                System.IO.Directory.Move(there, here);
+            }
+        });
+        while (!moves.IsCompleted) Assert.Empty(_files.ListFiles(here).Concat(_files.ListDirectories(here)));
+        await moves;
+    }
+
+    [Fact]
     public async Task A_lock_is_free_at_once_while_the_process_starts_others()
     {
         if (OperatingSystem.IsWindows()) return;
