@@ -163,14 +163,14 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
         grains.EffectsHeld = true;
         grains.KeepsChanges = true;
         if (grains.Locks.Count > 0) MarkCommitted(grains.Locks);
-        // Failures in the other cluster do not count here: the time limits start again.
-        foreach (var reminder in grains.Grains.SelectMany(grain => grain.Reminders)) (reminder.Attempts, reminder.FollowsInterrupted) = (null, false);
+        foreach (var reminder in grains.Grains.SelectMany(grain => grain.Reminders))
+            (reminder.Attempts, reminder.FollowsInterrupted) = (RestoredAttempts(reminder.Attempts), false);
         foreach (var channel in grains.Channels)
         {
             foreach (var pending in channel.Pending.ToArray())
             {
                 var attempts = pending.Message.Attempts;
-                pending.Message.Attempts = null;
+                pending.Message.Attempts = RestoredAttempts(attempts);
                 pending.Message.Receipt?.Partition = rootOf(pending.Sender.Identity);
                 var session = _taken.GetValueOrDefault(RouteOf(pending, partition));
                 if (!WasProcessed(pending.Sequence, session)) Redirect(pending, session, attempts);
@@ -181,6 +181,13 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
 
         return new PartState { Part = state.Part, State = grains.ToByteString() };
     }
+
+    /// <summary>
+    /// Failures in the other cluster do not count here, so the time limits start again. But a backup has the effects of a failed run without their
+    /// replies. Such a run is dated so far back that its replies count as expired, which keeps the next run from writing again (G12).
+    /// </summary>
+    static DeliveryAttempts? RestoredAttempts(DeliveryAttempts? attempts) =>
+        attempts is { HasEffects: true } ? new DeliveryAttempts { HasEffects = true, LastRunMs = 1 } : null;
 
     /// <summary>Marks the prepared turns of committed transactions, so that the import applies them. It discards the others.</summary>
     void MarkCommitted(IEnumerable<GrainLock> locks)

@@ -82,8 +82,11 @@ public sealed class ReleaseDataTests : IAsyncLifetime
         Assert.Contains("encrypted", error.Message, StringComparison.Ordinal);
         await client.Backups.RestoreWithOptionsAsync(backup.WithKey(Key), options);
 
-        // A backup has no replies to nested calls, so it can only promise that each message and reminder completes once.
-        foreach (var bill in FailedDeliveries) Assert.Equal(["billed"], await UntilAsync(client.Biller(bill).Show, entries => entries.Count > 0));
+        // A backup has no replies to nested calls, so a handler that has paid must not run to its end.
+        var dead = await UntilAsync(() => client.DeadLetters.ListAsync(StoredKinds.Biller), page => page.Letters.Count >= FailedDeliveries.Length);
+        Assert.Equal(FailedDeliveries.Order(StringComparer.Ordinal), dead.Letters.Select(letter => letter.Identity).Order(StringComparer.Ordinal));
+        Assert.All(dead.Letters, letter => Assert.Contains("may have taken effect", letter.Failure.Message, StringComparison.Ordinal));
+        foreach (var bill in FailedDeliveries) Assert.Equal(["paid"], await client.BillingLedger(bill).Show());
 
         // Nor does it contain the choice of an earlier state version.
         await CheckItemsAsync(client, walletVersion: 1);
