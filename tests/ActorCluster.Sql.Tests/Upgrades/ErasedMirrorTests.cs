@@ -1,4 +1,3 @@
-using ActorCluster.Sql.Tests.Edits;
 using ActorCluster.Sql.Tests.Fixture;
 
 namespace ActorCluster.Sql.Tests.Upgrades;
@@ -23,7 +22,7 @@ public class ErasedMirrorTests(TestServers servers)
     {
         var (database, archive) = await ReleasedMirror.RestoreAsync(servers, engine, views, "0.8.0");
         await database.ExpectAsync("SELECT format, (SELECT count(*) FROM member) FROM mirror_state", "3|4");
-        await database.ExpectAsync("SELECT identity FROM guest_grains", $"{Deployments.KeyOf(2):N}");
+        await database.ExpectAsync("SELECT identity FROM guest_grains", $"{Edits.Deployments.KeyOf(2):N}");
         if (database.IsSqlite) Assert.Contains(Zip, await File.ReadAllTextAsync(database.To, Soon), StringComparison.Ordinal);
 
         var log = await database.CopyAsync(archive);
