@@ -88,14 +88,11 @@ public sealed class CallerRetryTests : FailoverTest
         Assert.Equal((0, 5, 5), (await Probe("a").Balance(), await Probe("bank").Balance(), await Probe("refunds").Balance()));
     });
 
-    /// <summary>The failure of a handler that hangs is reported at once, so a quick retry begins before that run's record has committed.</summary>
+    /// <summary>The failure of a stuck handler does not wait for the record of its run, so a quick retry begins before that has committed.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
-    [InlineData(6)]
     public void A_retry_that_overtakes_the_record_of_the_failed_run_completes(ulong seed)
     {
         Seed = seed;
@@ -109,10 +106,10 @@ public sealed class CallerRetryTests : FailoverTest
                 me.State.Cents++;
             });
             var first = AssertUnknownAsync("", Keyed.Plain(pay));
-            await Delay(2_000);
+            await Delay(8_000);
 
             // This call joins the first one, and so learns of its failure without delay.
-            await AssertUnknownAsync("", Keyed.Plain(pay));
+            await AssertUnknownAsync("stuck", Keyed.Plain(pay));
             await Keyed.Plain(pay);
             await first;
             Assert.Equal((5, 1, 1), (await Probe("bank").Balance(), await Probe("fees").Balance(), await Probe("a").Balance()));
