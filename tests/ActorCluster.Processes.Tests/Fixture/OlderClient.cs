@@ -15,8 +15,13 @@ sealed class OlderClient(ProcessCluster cluster)
     static readonly JsonElement Nothing = JsonElement.Parse("{}");
     static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(20) };
 
-    /// <summary>Returns the options with which a node serves the legacy APIs.</summary>
-    public static string[] Options() => [.. Apis.SelectMany(api => (string[])[api, Ports.TakeAddress()])];
+    /// <summary>Makes a node serve the legacy APIs. A rejection names the leader's port by its offset from the HTTP port, which all share.</summary>
+    public static NodeSettings Serve(NodeSettings node)
+    {
+        var http = Ports.Take(row: 1 + Apis.Length);
+        var options = Apis.SelectMany((api, index) => (string[])[api, $"{node.Host}:{http + 1 + index}"]);
+        return node with { HttpPort = http, More = [.. node.More, .. options] };
+    }
 
     /// <summary>Sends a request. The status is 0 if there was no response.</summary>
     public async Task<(int Status, JsonElement Body)> SendAsync(HttpMethod method, string url, object? body = null)

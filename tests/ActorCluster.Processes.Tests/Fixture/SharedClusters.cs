@@ -19,8 +19,7 @@ public sealed class SharedClusters : IDisposable
             return cluster;
         }
 
-        cluster =
-            await new ProcessClusterBuilder(partitions) { SnapshotEntries = SnapshotEntries, OptionsOf = _ => OlderClient.Options() }.StartAsync();
+        cluster = await new ProcessClusterBuilder(partitions) { SnapshotEntries = SnapshotEntries, Configure = OlderClient.Serve }.StartAsync();
         _clusters.Add(partitions, cluster);
         return cluster;
     }
